@@ -49,6 +49,13 @@ final class Hunt {
 
   /** Hunts what was compiled into that folder. */
   HuntResult hunt(String id, String edit, Path classes) throws IOException, InterruptedException {
+    try (ChildJvm child = start(classes)) {
+      return follow(id, edit, child);
+    }
+  }
+
+  /** Starts the campaigns on what was compiled into that folder. */
+  ChildJvm start(Path classes) throws IOException {
     List<String> main = new ArrayList<>();
     main.add(HuntProbe.class.getName());
     main.add(Long.toString(limitSeconds));
@@ -56,10 +63,7 @@ final class Hunt {
       main.add(Long.toString(firstOf(block)));
     }
     Path here = Path.of("").toAbsolutePath();
-    ProcessBuilder.Redirect errors = ProcessBuilder.Redirect.INHERIT;
-    try (ChildJvm child = ChildJvm.start(List.of(classes), here, errors, main)) {
-      return follow(id, edit, child);
-    }
+    return ChildJvm.start(List.of(classes), here, ProcessBuilder.Redirect.INHERIT, main);
   }
 
   /** Shrinks what was found in the first block and draws it, in a process that has the bug. */
@@ -90,15 +94,13 @@ final class Hunt {
   /**
    * Five blocks that share no seed, the same in each hunt, so that a table can be measured again.
    */
-  private static long firstOf(int block) {
+  static long firstOf(int block) {
     return (long) block << 32;
   }
 
   /** Has a process with sleeping mutants, see {@link MutantProbe}. */
   ChildJvm startAsleep(Path classes) throws IOException {
-    String limit = Long.toString(limitSeconds);
-    String first = Long.toString(firstOf(1));
-    List<String> main = List.of(MutantProbe.class.getName(), limit, first);
+    List<String> main = List.of(MutantProbe.class.getName(), Long.toString(limitSeconds));
     Path here = Path.of("").toAbsolutePath();
     return ChildJvm.start(List.of(classes), here, ProcessBuilder.Redirect.INHERIT, main);
   }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import me.tongfei.progressbar.ProgressBar;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -57,6 +58,9 @@ final class HuntCommand implements Callable<Integer> {
   @Option(names = "--blocks", defaultValue = "5", description = "Of seeds, to take the median of.")
   int blocks;
 
+  @Option(names = "--workers", defaultValue = "2", description = "Bugs beside one another.")
+  int workers;
+
   @Option(
       names = "--html",
       paramLabel = "FILE",
@@ -66,11 +70,14 @@ final class HuntCommand implements Callable<Integer> {
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws IOException, InterruptedException, ExecutionException {
     List<SeededBug> bugs = chosen();
     if (blocks < 1 || blocks > 99 || limitSeconds < 1) {
       throw wrong(
           "--blocks=" + blocks + " --limit=" + limitSeconds + ": 1 to 99 blocks, 1 second or more");
+    }
+    if (workers < 1) {
+      throw wrong("--workers=" + workers + ": 1 or more");
     }
     if (html != null && bugs.size() != 1) {
       throw wrong("--html=" + html + " draws one bug: name it by --only=ID");
@@ -81,23 +88,41 @@ final class HuntCommand implements Callable<Integer> {
       write(known);
     }
     Path work = results.resolveSibling("hunted");
-    try (ProgressBar bar = Progress.bar("hunt", bugs.size(), "")) {
-      Hunt hunt = new Hunt(root, work, blocks, limitSeconds, bar::setExtraMessage);
-      for (SeededBug bug : bugs) {
-        HuntResult before = known.get(bug.id());
-        if (before == null || !before.edit().equals(HuntResult.editOf(bug))) {
-          known.put(bug.id(), hunt.hunt(bug));
-          write(known);
-        }
-        bar.step();
-      }
-    }
+    huntUnknown(bugs, known, work);
     Path file = html;
     HuntResult result = known.get(bugs.get(0).id());
     if (file != null && result != null && result.found()) {
       new Hunt(root, work, blocks, limitSeconds, line -> {}).draw(bugs.get(0), result, file);
     }
     return print(bugs, known);
+  }
+
+  private void huntUnknown(List<SeededBug> bugs, Map<String, HuntResult> known, Path work)
+      throws InterruptedException, ExecutionException {
+    List<SeededBug> unknown = bugs.stream().filter(bug -> !isOf(bug, known.get(bug.id()))).toList();
+    try (ProgressBar bar = Progress.bar("hunt", bugs.size(), "");
+        Workers threads = new Workers(workers)) {
+      bar.stepTo(bugs.size() - unknown.size());
+      Hunt hunt = new Hunt(root, work, blocks, limitSeconds, bar::setExtraMessage);
+      for (SeededBug bug : unknown) {
+        threads.start(
+            () -> {
+              keep(known, hunt.hunt(bug));
+              return bar.step();
+            });
+      }
+      threads.await();
+    }
+  }
+
+  private static boolean isOf(SeededBug bug, @Nullable HuntResult result) {
+    return result != null && result.edit().equals(HuntResult.editOf(bug));
+  }
+
+  private synchronized void keep(Map<String, HuntResult> known, HuntResult result)
+      throws IOException {
+    known.put(result.id(), result);
+    write(known);
   }
 
   private List<SeededBug> chosen() throws IOException {

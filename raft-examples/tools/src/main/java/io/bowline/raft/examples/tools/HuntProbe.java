@@ -4,6 +4,8 @@ import io.bowline.raft.testkit.campaign.Campaign;
 import io.bowline.raft.testkit.campaign.CampaignFailure;
 import java.lang.management.ManagementFactory;
 import java.util.Locale;
+import java.util.PrimitiveIterator;
+import java.util.stream.LongStream;
 
 /**
  * The process of a hunt that has the bug on its class path: default campaigns over one block of
@@ -15,9 +17,6 @@ final class HuntProbe {
   static final String FOUND = "found";
   static final String NOTHING = "nothing";
 
-  /** Runs between two looks at the clock. */
-  private static final int FEW = 4;
-
   private HuntProbe() {}
 
   /** {@code args}: seconds for a block, then the first seed of each. */
@@ -25,26 +24,29 @@ final class HuntProbe {
     ChildJvm.listen();
     double most = Double.parseDouble(args[0]);
     for (int i = 1; i < args.length; i++) {
-      hunt(Long.parseLong(args[i]), most);
+      hunt(LongStream.range(Long.parseLong(args[i]), Long.MAX_VALUE), most);
     }
     System.exit(0);
   }
 
-  /** Until the first finding, or so many seconds. */
-  static void hunt(long first, double most) {
+  /**
+   * Until the first finding, or so many seconds. Tells the sleeping mutants that each run reaches.
+   */
+  static void hunt(LongStream seeds, double most) {
     double began = seconds();
-    long next = first;
-    while (seconds() - began < most) {
-      CampaignFailure failure = Campaign.builder().seeds(next, next + FEW - 1).run().failure();
+    long runs = 0;
+    for (PrimitiveIterator.OfLong all = seeds.iterator();
+        all.hasNext() && seconds() - began < most; ) {
+      long seed = all.nextLong();
+      runs++;
+      CampaignFailure failure = Campaign.builder().seeds(seed, seed).run().failure();
       if (failure != null) {
-        long seeds = failure.plan().seed() - first + 1;
-        say(FOUND, seeds, seconds() - began, failure.check(), firstLine(failure));
+        say(FOUND, runs, seconds() - began, failure.check(), firstLine(failure));
         return;
       }
-      next += FEW;
-      say(ALIVE, next - first, seconds() - began, "", "");
+      say(ALIVE, runs, seconds() - began, "", String.join(",", MutantSwitch.takeReached()));
     }
-    say(NOTHING, next - first, seconds() - began, "", "");
+    say(NOTHING, runs, seconds() - began, "", "");
   }
 
   private static double seconds() {

@@ -65,15 +65,16 @@ record Mutant(
     return String.format(Locale.ROOT, "%08x", crc.getValue());
   }
 
-  /** Its package: the last folder, which is how the code speaks of it. */
+  /** Its package as the code speaks of it: {@code core}, {@code storage.log}. */
   String folder() {
-    String path = file.substring(0, file.lastIndexOf('/'));
-    return path.substring(path.lastIndexOf('/') + 1);
+    String name = className();
+    return name.substring(0, name.lastIndexOf('.')).replace("io.bowline.raft.", "");
   }
 
-  String packageName() {
+  /** Of the file that it edits, with the package. */
+  String className() {
     String sources = "/java/";
-    return file.substring(file.indexOf(sources) + sources.length(), file.lastIndexOf('/'))
+    return file.substring(file.indexOf(sources) + sources.length(), file.lastIndexOf('.'))
         .replace('/', '.');
   }
 }

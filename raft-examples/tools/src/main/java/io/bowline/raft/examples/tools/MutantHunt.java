@@ -5,36 +5,49 @@ import io.bowline.raft.testkit.campaign.MutantCompiler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tries one mutant after the other: hunts it, and runs the unit tests if no check has seen it. One
- * thread.
+ * Tries one mutant after the other: hunts it, and runs the unit tests if no check has seen it. A
+ * check sees most mutants in its first runs or never, so the tests come between those and the rest
+ * of the campaign. One thread.
  */
 final class MutantHunt implements AutoCloseable {
+  private static final int FIRST_RUNS = 12;
+
   private final Path root;
   private final Path work;
   private final Hunt hunt;
   private final SleepingMutants asleep;
+  private final SeedReach reach;
   private final @Nullable UnitTests tests;
   private final MutantCompiler compiler = new MutantCompiler(ChildJvm.classPath());
 
   /** The process in which mutants sleep; null before the first, and after one that hung. */
   private @Nullable ChildJvm warm;
 
-  MutantHunt(Path root, Path work, Hunt hunt, SleepingMutants asleep, @Nullable UnitTests tests) {
+  MutantHunt(
+      Path root,
+      Path work,
+      Hunt hunt,
+      SleepingMutants asleep,
+      SeedReach reach,
+      @Nullable UnitTests tests) {
     this.root = root;
     this.work = work;
     this.hunt = hunt;
     this.asleep = asleep;
+    this.reach = reach;
     this.tests = tests;
   }
 
   MutantResult attempt(Mutant mutant) throws IOException, InterruptedException {
     int number = asleep.number(mutant);
     if (number != 0) {
-      return judge(mutant, huntAsleep(mutant, number), asleep.classes(), number);
+      return attemptAsleep(mutant, number);
     }
     Path classes = work.resolve(mutant.key());
     try {
@@ -47,14 +60,28 @@ final class MutantHunt implements AutoCloseable {
     }
   }
 
-  private HuntResult huntAsleep(Mutant mutant, int number)
+  private MutantResult attemptAsleep(Mutant mutant, int number)
+      throws IOException, InterruptedException {
+    List<Long> seeds = reach.of(mutant);
+    int first = Math.min(FIRST_RUNS, seeds.size());
+    HuntResult begun = huntAsleep(mutant, number, seeds.subList(0, first));
+    MutantResult early = judge(mutant, begun, asleep.classes(), number);
+    if (early.verdict() != Verdict.LIVED) {
+      return early;
+    }
+    HuntResult rest = huntAsleep(mutant, number, seeds.subList(first, seeds.size()));
+    double seconds = begun.medianSeconds() + rest.medianSeconds();
+    return result(mutant, rest.found() ? Verdict.SEEN : Verdict.LIVED, rest.check(), seconds);
+  }
+
+  private HuntResult huntAsleep(Mutant mutant, int number, List<Long> seeds)
       throws IOException, InterruptedException {
     ChildJvm child = warm;
     if (child == null) {
       child = hunt.startAsleep(asleep.classes());
       warm = child;
     }
-    child.tell(Integer.toString(number));
+    child.tell(number + seeds.stream().map(seed -> " " + seed).collect(Collectors.joining()));
     HuntResult hunted = hunt.follow(mutant.key(), "", child);
     if (hunted.check().equals(Hunt.HANGS)) {
       child.close();

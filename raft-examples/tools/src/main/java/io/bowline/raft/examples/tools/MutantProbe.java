@@ -1,19 +1,20 @@
 package io.bowline.raft.examples.tools;
 
+import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
 
 /** The process in which mutants sleep: wakes the one that its parent names, and hunts it. */
 final class MutantProbe {
   private MutantProbe() {}
 
-  /** {@code args}: seconds for each, and the first seed. */
+  /** {@code args}: seconds for each. A line of the parent has a mutant's number, then seeds. */
   public static void main(String[] args) throws InterruptedException {
-    BlockingQueue<String> numbers = ChildJvm.listen();
+    BlockingQueue<String> lines = ChildJvm.listen();
     double most = Double.parseDouble(args[0]);
-    long first = Long.parseLong(args[1]);
     while (true) { // the parent's end is that of this process
-      MutantSwitch.wake(Integer.parseInt(numbers.take()));
-      HuntProbe.hunt(first, most);
+      String[] words = lines.take().split(" ", -1);
+      MutantSwitch.wake(Integer.parseInt(words[0]));
+      HuntProbe.hunt(Arrays.stream(words).skip(1).mapToLong(Long::parseLong), most);
     }
   }
 }

@@ -39,12 +39,12 @@ final class MutantSample {
     this.results = results;
   }
 
-  /** All mutants of some packages, which are folders with sources. */
+  /** All mutants of some packages, which are folders with sources, and of those within them. */
   static List<Mutant> all(Path root, List<Path> packages) throws IOException {
     List<Mutant> all = new ArrayList<>();
     for (Path folder : packages) {
       List<Path> files;
-      try (Stream<Path> list = Files.list(folder)) {
+      try (Stream<Path> list = Files.walk(folder)) {
         files = list.filter(file -> file.toString().endsWith(".java")).sorted().toList();
       }
       for (Path file : files) {
@@ -78,35 +78,34 @@ final class MutantSample {
 
   /** Those that will be taken, and some to spare for others that do not compile. */
   synchronized List<Mutant> upcoming() {
-    List<Mutant> upcoming = new ArrayList<>();
-    int places = size + size / 4;
-    for (Mutant mutant : queue) {
-      MutantResult result = known.get(mutant.key());
-      if (result == null && judged.reason(mutant) == null) {
-        upcoming.add(mutant);
-      }
-      places -= result == null || result.verdict() != Verdict.NONE ? 1 : 0;
-      if (places == 0) {
-        break;
-      }
-    }
-    return upcoming;
+    return queue.stream()
+        .limit(Math.min(size + size / 2L, MutantSwitch.NUMBERS - 1))
+        .filter(mutant -> !known.containsKey(mutant.key()) && judged.reason(mutant) == null)
+        .toList();
   }
 
-  /** The next one that nobody has tried or judged; null when the sample is full. */
-  synchronized @Nullable Mutant take() {
-    while (drawn.size() + open < size && next < queue.size()) {
-      Mutant mutant = queue.get(next++);
+  /** Whether a mutant of the sample is still to be tried. */
+  synchronized boolean hasUntried() {
+    for (; drawn.size() + open < size && next < queue.size(); next++) {
+      Mutant mutant = queue.get(next);
       MutantResult result = known.get(mutant.key());
       if (result == null && judged.reason(mutant) == null) {
-        open++;
-        return mutant;
+        return true;
       }
       if (result == null || result.verdict() != Verdict.NONE) {
         drawn.add(mutant);
       }
     }
-    return null;
+    return false;
+  }
+
+  /** The next one that nobody has tried or judged; null when the sample is full. */
+  synchronized @Nullable Mutant take() {
+    if (!hasUntried()) {
+      return null;
+    }
+    open++;
+    return queue.get(next++);
   }
 
   /** Keeps what became of one; one that does not compile is none, and another takes its place. */

@@ -8,9 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import me.tongfei.progressbar.ProgressBar;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -60,7 +57,7 @@ final class MutantsCommand implements Callable<Integer> {
   @Option(
       names = "--test-limit",
       defaultValue = "30",
-      description = "Seconds of work for the tests of other packages.")
+      description = "Seconds for the tests that reach a mutant, as they take without it.")
   long testLimitSeconds;
 
   @Option(
@@ -89,12 +86,18 @@ final class MutantsCommand implements Callable<Integer> {
     if (size < 1 || limitSeconds < 1 || workers < 1) {
       throw wrong("--sample, --limit and --workers are 1 or more");
     }
+    String problem = tests.equals("none") ? null : UnitTests.problem(root.resolve(tests));
+    if (problem != null) {
+      throw wrong(problem);
+    }
     long from = seed == null ? Campaign.freshSeed() : seed;
     System.out.println("the sample of seed " + from + "; the same again: --seed " + from);
     List<Mutant> all = MutantSample.all(root, folders);
     JudgedMutants judged = judged();
     MutantSample sample = sample(all, from, judged);
-    hunt(sample);
+    if (sample.hasUntried()) {
+      hunt(sample);
+    }
     MutantTable table = new MutantTable(sample, judged, judged.gone(all));
     System.out.print(table);
     return table.holds() ? 0 : 1;
@@ -141,54 +144,47 @@ final class MutantsCommand implements Callable<Integer> {
     }
   }
 
-  private @Nullable UnitTests tests() throws IOException, InterruptedException {
+  private @Nullable UnitTests tests(SleepingMutants asleep) throws IOException {
     if (tests.equals("none")) {
       return null;
     }
-    Path classes = root.resolve(tests);
-    String problem = UnitTests.problem(classes);
-    if (problem != null) {
-      throw wrong(problem);
-    }
-    Path known = results.resolveSibling("mutants.tests");
-    UnitTests all = new UnitTests(root.resolve("raft-core"), classes, known, testLimitSeconds);
-    all.learn();
-    return all;
+    KnownTests known = KnownTests.read(results.resolveSibling("mutants-tests.json"), asleep);
+    return new UnitTests(root.resolve("raft-core"), root.resolve(tests), known, testLimitSeconds);
   }
 
   private void hunt(MutantSample sample)
       throws IOException, InterruptedException, ExecutionException {
-    UnitTests unitTests = tests();
     Path work = results.resolveSibling("mutated");
-    SleepingMutants asleep =
-        SleepingMutants.compile(root, work.resolve("asleep"), sample.upcoming());
-    ExecutorService threads = Executors.newFixedThreadPool(workers);
-    try (ProgressBar bar = Progress.bar("mutants", size, "")) {
-      List<Future<?>> working = new ArrayList<>();
+    Hunt hunt = new Hunt(root, work, 1, limitSeconds, line -> {});
+    try (ProgressBar bar = Progress.bar("mutants", size, "");
+        Workers threads = new Workers(workers)) {
+      bar.setExtraMessage("compiles");
+      SleepingMutants asleep =
+          SleepingMutants.compile(root, work.resolve("asleep"), sample.upcoming());
+      bar.setExtraMessage("looks which runs and tests reach them");
+      UnitTests unitTests = tests(asleep);
+      if (unitTests != null) {
+        unitTests.surveys(asleep, workers).forEach(threads::start);
+      }
+      SeedReach reach = SeedReach.survey(hunt, asleep);
+      threads.await();
       for (int i = 0; i < workers; i++) {
-        working.add(
-            threads.submit(
-                () -> {
-                  work(sample, asleep, unitTests, bar);
-                  return null;
-                }));
+        threads.start(
+            () -> {
+              work(sample, new MutantHunt(root, work, hunt, asleep, reach, unitTests), bar);
+              return null;
+            });
       }
-      for (Future<?> worker : working) {
-        worker.get();
-      }
+      threads.await();
       bar.stepTo(sample.done());
     } finally {
-      threads.shutdownNow();
       Hunt.delete(work);
     }
   }
 
-  private void work(
-      MutantSample sample, SleepingMutants asleep, @Nullable UnitTests unitTests, ProgressBar bar)
+  private static void work(MutantSample sample, MutantHunt attempts, ProgressBar bar)
       throws IOException, InterruptedException {
-    Path work = results.resolveSibling("mutated");
-    Hunt hunt = new Hunt(root, work, 1, limitSeconds, line -> {});
-    try (MutantHunt attempts = new MutantHunt(root, work, hunt, asleep, unitTests)) {
+    try (attempts) {
       for (Mutant mutant = sample.take(); mutant != null; mutant = sample.take()) {
         bar.stepTo(sample.done());
         MutantResult result = attempts.attempt(mutant);

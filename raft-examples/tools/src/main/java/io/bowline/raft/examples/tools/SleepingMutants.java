@@ -9,6 +9,8 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Many mutants in one set of classes, each asleep until its number is called: a process that has
@@ -18,6 +20,8 @@ import java.util.Map;
 final class SleepingMutants {
   private final Path classes;
   private final Map<String, Integer> numbers = new LinkedHashMap<>();
+
+  private final Set<String> wanted = new TreeSet<>();
 
   private SleepingMutants(Path classes) {
     this.classes = classes;
@@ -30,6 +34,7 @@ final class SleepingMutants {
     Map<String, List<Mutant>> files = new LinkedHashMap<>();
     for (Mutant mutant : mutants) {
       files.computeIfAbsent(mutant.file(), file -> new ArrayList<>()).add(mutant);
+      all.wanted.add(mutant.key());
     }
     int before = 0;
     try (MutantCompiler compiler = new MutantCompiler(ChildJvm.classPath())) {
@@ -52,9 +57,9 @@ final class SleepingMutants {
       }
     }
     if (!compiles(compiler, file, text, asleep)) { // one by one: a mutant may take a name away
-      Map<Mutant, Integer> wanted = asleep;
+      Map<Mutant, Integer> all = asleep;
       asleep = new LinkedHashMap<>();
-      for (Map.Entry<Mutant, Integer> next : wanted.entrySet()) {
+      for (Map.Entry<Mutant, Integer> next : all.entrySet()) {
         asleep.put(next.getKey(), next.getValue());
         if (!compiles(compiler, file, text, asleep)) {
           asleep.remove(next.getKey());
@@ -84,5 +89,23 @@ final class SleepingMutants {
   /** What it is called by; 0 if it is none of them, and needs classes of its own. */
   int number(Mutant mutant) {
     return numbers.getOrDefault(mutant.key(), 0);
+  }
+
+  /** The keys of all that were to be compiled. */
+  Set<String> wanted() {
+    return wanted;
+  }
+
+  /** The keys of those that sleep. */
+  Set<String> keys() {
+    return new TreeSet<>(numbers.keySet());
+  }
+
+  /** The keys of those whose numbers stand there, with commas between them. */
+  Set<String> keys(String told) {
+    Set<String> some = Set.of(told.split(",", -1));
+    Set<String> keys = keys();
+    keys.removeIf(key -> !some.contains(String.valueOf(numbers.get(key))));
+    return keys;
   }
 }

@@ -1,44 +1,48 @@
 package io.bowline.raft.examples.tools;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The unit tests of a module, run against mutants. They are run once without any edit, which tells
- * how long each class takes, and which ones fail here anyway: those say nothing.
+ * how long each takes, which mutants it reaches, and whether it fails here anyway: then it says
+ * nothing.
  */
 final class UnitTests {
-  /** The last word where tests never came to an end. */
-  private static final String HANGS = "does not end";
+  /** A test hangs when it takes so many times its own time, and the time of a cold start. */
+  private static final int SLOWER_AT_MOST = 10;
+
+  private static final long START_MILLIS = 40_000;
 
   private final Path module;
   private final Path classes;
-  private final Path known;
-  private final double limitSeconds;
-  private final List<Known> order = new ArrayList<>();
-
-  /** A class of tests, and what it does without any edit. */
-  private record Known(String name, double seconds, String failed) {}
+  private final KnownTests known;
+  private final long limitMillis;
 
   /**
    * Tests.
    *
    * @param module the folder in which they run
    * @param classes where they are compiled to
-   * @param known keeps what is known of them
-   * @param limitSeconds of work, as it is without any edit
+   * @param limitSeconds for the tests of one mutant, by their times without any edit
    */
-  UnitTests(Path module, Path classes, Path known, double limitSeconds) {
+  UnitTests(Path module, Path classes, KnownTests known, long limitSeconds) {
     this.module = module;
     this.classes = classes;
     this.known = known;
-    this.limitSeconds = limitSeconds;
+    this.limitMillis = TimeUnit.SECONDS.toMillis(limitSeconds);
   }
 
   /** What is in the way of running any; null if nothing is. */
@@ -53,83 +57,106 @@ final class UnitTests {
         : "--tests=" + classes + ": there is no such folder; compile the tests, or use none";
   }
 
-  /** Measures them, if that has not been done. */
-  void learn() throws IOException, InterruptedException {
-    if (!Files.exists(known)) {
-      List<String> lines = new ArrayList<>();
-      try (ChildJvm child = start(List.of(), 0, names())) {
-        for (List<String> words = child.words(); words != null && !words.isEmpty(); ) {
-          lines.add(String.join("\t", words));
-          words = child.words();
-        }
+  /** The work of measuring the classes that are not known yet, in at most so many parts. */
+  List<Callable<Void>> surveys(SleepingMutants asleep, int parts) throws IOException {
+    Map<String, Long> checksums = checksums();
+    List<String> unknown = known.unknownOf(checksums);
+    List<Callable<Void>> surveys = new ArrayList<>();
+    for (int part = 0; part < Math.min(parts, unknown.size()); part++) {
+      Map<String, Long> some = new TreeMap<>();
+      for (int i = part; i < unknown.size(); i += parts) {
+        some.put(unknown.get(i), checksums.get(unknown.get(i)));
       }
-      Files.write(known, lines);
+      surveys.add(
+          () -> {
+            survey(asleep, some);
+            return null;
+          });
     }
-    for (String line : Files.readAllLines(known)) {
-      String[] parts = line.split("\t", -1);
-      order.add(new Known(parts[0], Double.parseDouble(parts[1]), parts[2]));
-    }
-    order.removeIf(test -> !test.failed().isEmpty());
-    order.sort(Comparator.comparingDouble(Known::seconds));
+    return surveys;
   }
 
-  private List<String> names() throws IOException {
-    try (Stream<Path> all = Files.walk(classes)) {
-      return all.map(file -> classes.relativize(file).toString())
-          .filter(name -> name.matches("[^$]*(Test|Properties)\\.class"))
-          .map(name -> name.replace(".class", "").replace('/', '.').replace('\\', '.'))
-          .sorted()
-          .toList();
+  private void survey(SleepingMutants asleep, Map<String, Long> checksums)
+      throws IOException, InterruptedException {
+    List<String> main = new ArrayList<>(List.of(TestSurvey.class.getName()));
+    main.addAll(checksums.keySet());
+    try (ChildJvm child = start(asleep.classes(), main)) {
+      for (Map.Entry<String, Long> one : checksums.entrySet()) {
+        known.add(one.getKey(), one.getValue(), testsOf(one.getKey(), child, asleep));
+      }
     }
+  }
+
+  private static List<KnownTests.Test> testsOf(String name, ChildJvm child, SleepingMutants asleep)
+      throws InterruptedException {
+    List<KnownTests.Test> tests = new ArrayList<>();
+    while (true) {
+      List<String> words = child.words();
+      if (words == null || words.isEmpty()) {
+        throw new IllegalStateException(name + " does not come to its end without any mutant");
+      }
+      if (words.size() == 1) {
+        return tests;
+      }
+      long millis = Long.parseLong(words.get(2));
+      tests.add(new KnownTests.Test(name, words.get(1), millis, asleep.keys(words.get(3))));
+    }
+  }
+
+  /** Of each test class, by its name. */
+  private Map<String, Long> checksums() throws IOException {
+    Map<String, Long> checksums = new TreeMap<>();
+    try (Stream<Path> all = Files.walk(classes)) {
+      for (Path file : all.toList()) {
+        String name = classes.relativize(file).toString();
+        if (name.matches("[^$]*(Test|Properties)\\.class")) {
+          CRC32 crc = new CRC32();
+          crc.update(Files.readAllBytes(file));
+          checksums.put(
+              name.replace(".class", "").replace(File.separatorChar, '.'), crc.getValue());
+        }
+      }
+    }
+    return checksums;
   }
 
   /** The first test that fails with these classes, where that number is awake; empty if none. */
   String killer(Mutant mutant, Path mutated, int number) throws IOException, InterruptedException {
-    List<String> names = chosen(mutant.packageName());
-    String running = names.isEmpty() ? "" : names.get(0);
-    try (ChildJvm child = start(List.of(mutated), number, names)) {
-      for (int done = 1; done <= names.size(); done++) {
+    List<String> main =
+        List.of(
+            "-XX:TieredStopAtLevel=1", // it lives too short for the better compiler to pay
+            "-D" + MutantSwitch.PROPERTY + "=" + number,
+            TestProbe.class.getName());
+    try (ChildJvm child = start(mutated, main)) {
+      for (KnownTests.Test test : chosen(mutant)) {
+        child.tell((START_MILLIS + SLOWER_AT_MOST * test.millis()) + " " + test.id());
         List<String> words = child.words();
-        if (words == null || words.isEmpty()) {
-          return simple(running) + " " + HANGS;
+        String verdict = words == null || words.isEmpty() ? TestProbe.HANGS : words.get(0);
+        if (!verdict.equals(TestProbe.HOLDS)) {
+          return test.name() + " " + verdict;
         }
-        if (!words.get(2).isEmpty()) {
-          return simple(words.get(0)) + "." + words.get(2);
-        }
-        running = done < names.size() ? names.get(done) : "";
       }
     }
     return "";
   }
 
-  /** Those of the mutant's package first, and of each part the quickest first. */
-  private List<String> chosen(String packageName) {
-    List<String> near = new ArrayList<>();
-    List<String> far = new ArrayList<>();
-    double seconds = 0;
-    for (Known test : order) {
-      if (test.name().substring(0, test.name().lastIndexOf('.')).equals(packageName)) {
-        near.add(test.name());
-      } else if (seconds + test.seconds() <= limitSeconds) {
-        seconds += test.seconds();
-        far.add(test.name());
-      }
+  /**
+   * Of those that reach it the tests of its own class first, then the quickest, up to the limit.
+   */
+  private List<KnownTests.Test> chosen(Mutant mutant) {
+    List<KnownTests.Test> reaching = new ArrayList<>(known.reaching(mutant));
+    reaching.sort(
+        Comparator.comparing(
+                (KnownTests.Test test) -> !test.testClass().startsWith(mutant.className()))
+            .thenComparingLong(KnownTests.Test::millis));
+    int count = 0;
+    for (long millis = 0; count < reaching.size() && millis < limitMillis; count++) {
+      millis += reaching.get(count).millis();
     }
-    near.addAll(far);
-    return near;
+    return reaching.subList(0, count);
   }
 
-  private static String simple(String name) {
-    return name.substring(name.lastIndexOf('.') + 1);
-  }
-
-  private ChildJvm start(List<Path> mutated, int number, List<String> names) throws IOException {
-    List<Path> path = new ArrayList<>(mutated);
-    path.add(classes);
-    List<String> main = new ArrayList<>();
-    main.add("-D" + MutantSwitch.PROPERTY + "=" + number);
-    main.add(TestProbe.class.getName());
-    main.addAll(names);
-    return ChildJvm.start(path, module, ProcessBuilder.Redirect.DISCARD, main);
+  private ChildJvm start(Path mutated, List<String> main) throws IOException {
+    return ChildJvm.start(List.of(mutated, classes), module, ProcessBuilder.Redirect.DISCARD, main);
   }
 }
