@@ -61,7 +61,9 @@ final class ListenerAdapter implements NodeEvents {
   }
 
   @Override
-  public void membershipChanged(Membership membership) {}
+  public void membershipChanged(Membership membership) {
+    tell(() -> listener.membershipChanged(membership));
+  }
 
   @Override
   public void serving(boolean now) {

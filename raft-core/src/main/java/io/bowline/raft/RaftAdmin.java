@@ -181,20 +181,24 @@ public final class RaftAdmin {
     };
   }
 
-  /** Waits for the node's own word that it joins, which names its directory. */
+  /**
+   * Waits for the node's own word that it joins, which names its directory. Under a member's id the
+   * core decides: that member at its own address is there already, all else is refused.
+   */
   private Step learner(NodeId id, String address) {
     MemberDesk desk = node.runtime().members();
     return now -> {
-      if (now.effective().member(id) != null) {
-        return List.of();
-      }
       DirectoryState directory = desk.joining(id);
-      if (directory == null) {
-        desk.invite(id, address);
-        return null;
+      if (directory != null) {
+        Peer peer = new Peer(id, directory.incarnation());
+        return List.of(new MemberChange.AddLearner(peer, address, directory.featureLevel()));
       }
-      Peer peer = new Peer(id, directory.incarnation());
-      return List.of(new MemberChange.AddLearner(peer, address, directory.featureLevel()));
+      Member member = now.effective().member(id);
+      if (member != null && member.peer() != null) {
+        return List.of(new MemberChange.AddLearner(member.peer(), address, member.featureLevel()));
+      }
+      desk.invite(id, address);
+      return null;
     };
   }
 

@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.util.Optional;
 
@@ -34,6 +35,15 @@ public interface RaftListener {
    * @param term of which this is said
    */
   default void leaderChanged(Optional<NodeId> leader, long term) {}
+
+  /**
+   * This node goes by another membership: the one that it starts with, and then each one from when
+   * its entry is appended here (§6). An entry that is not committed may be overwritten; then the
+   * membership before it is told again.
+   *
+   * @param membership the one in force on this node
+   */
+  default void membershipChanged(Membership membership) {}
 
   /**
    * The node's health changed; docs/operations/health.md says after how long each trouble shows.

@@ -164,4 +164,23 @@ class ChangingMembersTest {
     assertThat(members.anyLeaderTakes("after")).isTrue();
     hasApplied("n4", "after");
   }
+
+  @Test
+  void anotherDirectoryOrAddressUnderAMembersIdIsNotCalledAdded() throws Exception {
+    String lost = members.follower();
+    NodeId id = NodeId.of(lost);
+    String address = "local:" + lost.substring(1);
+    assertThat(done(members.leader().admin().add(id, address)).members()).hasSize(3);
+    isTaken(members.leader().admin().add(id, "local:9"));
+
+    members.open(lost, "empty", ThreeMembers.FIRST);
+
+    await().untilAsserted(() -> isTaken(members.leader().admin().add(id, address)));
+  }
+
+  private static void isTaken(CompletableFuture<MembershipOutcome> call) {
+    assertThat(outcome(call))
+        .isInstanceOfSatisfying(
+            Refused.class, no -> assertThat(no.reason()).isEqualTo(Reason.ID_TAKEN));
+  }
 }

@@ -77,6 +77,7 @@ class SeamTest {
     ROWS.put("RaftListener.leaderChanged", Fate.SERVES);
     ROWS.put("RaftListener.healthChanged", Fate.SERVES);
     ROWS.put("RaftListener.snapshotTaken", Fate.SERVES);
+    ROWS.put("RaftListener.membershipChanged", Fate.SERVES);
     ROWS.put("RaftListener.stateRestored", Fate.SERVES);
     ROWS.put("RaftListener.halted", Fate.SERVES);
     ROWS.put("RaftMetrics.node", Fate.SERVES);

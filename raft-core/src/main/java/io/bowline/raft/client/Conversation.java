@@ -389,21 +389,4 @@ final class Conversation {
             ? new Outcome.Unknown<>(because)
             : new Outcome.NotCommitted<>(new Refusal.Closed(because), leader));
   }
-
-  /** A call that the client makes for itself; nobody waits for its outcome. */
-  private static final class OwnCall extends Call {
-    OwnCall(Kind kind) {
-      super(kind, Payload.EMPTY, 0, false);
-    }
-
-    @Override
-    boolean isOwn() {
-      return true;
-    }
-
-    @Override
-    void deliver(Outcome<Payload> ending) {
-      throw new AssertionError("a call of the client's own has no caller");
-    }
-  }
 }

@@ -1,7 +1,7 @@
 package io.bowline.raft.core;
 
 /** A bug of ours: the node halts and keeps its files, for wrong is worse than down. */
-public final class InvariantViolation extends IllegalStateException {
+final class InvariantViolation extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 
   private final String invariant;
@@ -12,7 +12,7 @@ public final class InvariantViolation extends IllegalStateException {
   }
 
   /** Its name in docs/design/invariants.md. */
-  public String invariant() {
+  String invariant() {
     return invariant;
   }
 }

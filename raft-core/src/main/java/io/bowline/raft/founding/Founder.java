@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -201,18 +202,8 @@ public class Founder {
 
   /** For operators: how far it is, and for whom it waits. */
   public FoundingStatus status() {
-    List<FoundingStatus.Standing> others = new ArrayList<>();
-    for (Member member : list.members()) {
-      if (!member.id().equals(self)) {
-        others.add(standing(member.id()));
-      }
-    }
-    String stopped = staysOut;
-    if (stopped == null && twin != null) {
-      stopped = "two directories of " + twin + ": " + connected.addresses(twin);
-    }
-    Founding founding = state.founding();
-    return new FoundingStatus(founding.state(), founding.id(), others, stopped);
+    Stream<NodeId> others = list.members().stream().map(Member::id).filter(id -> !id.equals(self));
+    return new Standings(state.founding(), connected, twin).of(others, this::view, staysOut);
   }
 
   // Rules 7 to 9: presence and refusals
@@ -400,33 +391,5 @@ public class Founder {
       }
     }
     return known;
-  }
-
-  private FoundingStatus.Standing standing(NodeId id) {
-    PeerView peer = view(id);
-    return new FoundingStatus.Standing(
-        id, seen(id, peer), connected.has(id), connected.addresses(id));
-  }
-
-  private FoundingStatus.Seen seen(NodeId id, PeerView peer) {
-    if (id.equals(twin)) {
-      return FoundingStatus.Seen.TWINS;
-    }
-    if (peer.known == null) {
-      return FoundingStatus.Seen.NOT_MET;
-    }
-    if (peer.hasOtherList) {
-      return FoundingStatus.Seen.OTHER_LIST;
-    }
-    Founding founding = peer.known.founding();
-    return switch (founding.state()) {
-      case JOINING -> FoundingStatus.Seen.JOINING;
-      case FRESH -> FoundingStatus.Seen.FRESH;
-      case COMPLETE -> FoundingStatus.Seen.COMPLETE;
-      case WRITTEN ->
-          Records.same(founding.record(), state.founding().record())
-              ? FoundingStatus.Seen.WRITTEN
-              : FoundingStatus.Seen.WRITTEN_ANOTHER;
-    };
   }
 }

@@ -33,8 +33,8 @@ final class Greeter {
     /** What the founding wants done beside greeting and refusing. */
     void act(Act act);
 
-    /** A directory is there that only a membership can bring in (identity 16). */
-    void joins(NodeId id, DirectoryState theirs);
+    /** A directory is there that only a membership can bring in (identity 16); null: gone. */
+    void joins(NodeId id, @Nullable DirectoryState theirs);
 
     /** Messages pass on a link for entries that this node has dialled. */
     void connected(Peer peer);
@@ -161,6 +161,12 @@ final class Greeter {
   void closed(GroupLink link) {
     if (talks.remove(link) != null) {
       act(founder.linkClosed(link));
+      listener.joins(link.peer(), null);
+      for (Talk left : talks.values()) {
+        if (left.link.peer().equals(link.peer()) && left.theirs != null) {
+          noteJoining(left, left.theirs);
+        }
+      }
     }
   }
 

@@ -43,8 +43,8 @@ final class GreetingStage extends Actor {
     /** The founding is complete, durably: there may be a core. */
     void founded(Membership record);
 
-    /** A directory waits to be added. */
-    void joins(NodeId id, DirectoryState theirs);
+    /** A directory waits to be added; null if none does any more. */
+    void joins(NodeId id, @Nullable DirectoryState theirs);
 
     /** A connection for entries to that directory is open. */
     void connected(Peer peer);
@@ -295,7 +295,7 @@ final class GreetingStage extends Actor {
     }
 
     @Override
-    public void joins(NodeId id, DirectoryState theirs) {
+    public void joins(NodeId id, @Nullable DirectoryState theirs) {
       listener.joins(id, theirs);
     }
 

@@ -10,7 +10,6 @@ import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.DirectoryState;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,9 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberDesk {
   private static final long PAUSE_NANOS = 50_000_000;
-
-  /** Strangers come under any number of names: more of them are forgotten, oldest first. */
-  private static final int STRANGERS = 64;
 
   /** One change of a wish. */
   @FunctionalInterface
@@ -43,14 +39,7 @@ public final class MemberDesk {
   private final PeerAddresses addresses;
   private final Map<Long, Consumer<MembershipOutcome>> asked = new LinkedHashMap<>();
   private final List<Wish> wishes = new ArrayList<>();
-  private final Map<NodeId, DirectoryState> joining =
-      Collections.synchronizedMap(
-          new LinkedHashMap<>() {
-            @Override
-            protected boolean removeEldestEntry(Map.Entry<NodeId, DirectoryState> eldest) {
-              return size() > STRANGERS;
-            }
-          });
+  private final JoiningDirectories joining = new JoiningDirectories();
   private long lastTicket;
   private volatile @Nullable Refused over;
 
@@ -62,8 +51,8 @@ public final class MemberDesk {
 
   // ---- who waits to be added
 
-  /** A directory said that it joins. Any thread. */
-  void joins(NodeId id, DirectoryState directory) {
+  /** A directory said that it joins; null if it is gone. Any thread. */
+  void joins(NodeId id, @Nullable DirectoryState directory) {
     joining.put(id, directory);
   }
 
@@ -71,7 +60,7 @@ public final class MemberDesk {
    * What that node said of its directory, which waits to be added; null if none does. Any thread.
    */
   public @Nullable DirectoryState joining(NodeId id) {
-    return joining.get(id);
+    return joining.of(id);
   }
 
   /** Has the transport look for a node that is no member yet. Any thread. */

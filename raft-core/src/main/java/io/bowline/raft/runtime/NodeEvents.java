@@ -19,7 +19,7 @@ public interface NodeEvents {
   /** Role, term or known leader changed; a node that ends leads nobody and knows no leader. */
   void roleChanged(NodeRole role, long term, @Nullable NodeId leader);
 
-  /** Another membership is in force. */
+  /** Another membership is in force; the first one is told by the thread that makes the core. */
   void membershipChanged(Membership membership);
 
   /** Whether the node serves its group, see docs/operations/health.md. */

@@ -14,7 +14,6 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
-import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
@@ -53,7 +52,7 @@ public final class NodeRuntime {
 
   private final GreetingStage greeting;
   private final MemberDesk members;
-  private volatile FoundingStatus founding;
+  private final GreetingStageListener founding;
   private volatile boolean founded;
 
   /**
@@ -75,11 +74,10 @@ public final class NodeRuntime {
     this.end = new NodeEnd(shared.metrics::close);
     this.entrance = new Entrance(shared.mailbox, loop, shared.reports, this::closed);
     Founder founder = founder(storage.identity(), setup.transport().address());
-    this.founding = founder.status();
+    this.founding = new GreetingStageListener(this, shared.metrics, founder.status());
     this.committed = committed();
     this.greeting =
-        new GreetingStage(
-            group, self, storage, world, founder, shared.peers::counts, new Greetings());
+        new GreetingStage(group, self, storage, world, founder, shared.peers::counts, founding);
     world.foreign().onFatal(this::outOfMemory);
   }
 
@@ -141,11 +139,12 @@ public final class NodeRuntime {
   }
 
   /** No ballot and no log write is issued before this (identity 6). */
-  private void begin(Membership record) {
+  void begin(Membership record) {
     RaftCore core =
         new RaftCore(
             setup.core(), storage.ballot(), storage.log(), record, committed, world.random("core"));
     shared.peers.tell(core.status().effective());
+    setup.events().membershipChanged(membership());
     founded = true;
     stages.apply.begin();
     stages.runner.begins(core.status().commitIndex());
@@ -186,7 +185,7 @@ public final class NodeRuntime {
 
   /** How far the founding of the group is here. Any thread. */
   public FoundingStatus founding() {
-    return founding;
+    return founding.status();
   }
 
   /** By which founding this node serves; null while it is not complete here. Any thread. */
@@ -216,41 +215,6 @@ public final class NodeRuntime {
     greeting.closed(link);
   }
 
-  /** Hears the results of the founding and of the handshakes. */
-  private final class Greetings implements GreetingStage.Listener {
-    @Override
-    public void founded(Membership record) {
-      if (!end.hasBegun()) {
-        shared.reports.founded(record);
-        begin(record);
-      }
-    }
-
-    @Override
-    public void joins(NodeId id, DirectoryState theirs) {
-      members.joins(id, theirs);
-    }
-
-    @Override
-    public void connected(Peer peer) {
-      if (!end.hasBegun()) {
-        loop.post(new Input.Connected(peer));
-      }
-    }
-
-    @Override
-    public void founding(FoundingStatus status) {
-      founding = status;
-      shared.metrics.set(
-          "bowline.founding.complete", status.state() == Founding.State.COMPLETE ? 1 : 0);
-    }
-
-    @Override
-    public void mustEnd(String reason, Throwable cause) {
-      halt(reason, cause);
-    }
-  }
-
   /**
    * Hands proposals to the raft stage; null, or why none of them was taken. Any thread.
    *
@@ -274,7 +238,7 @@ public final class NodeRuntime {
     if (end.hasBegun()) {
       return closedRefusal();
     }
-    return founded ? null : new Refusal.NotFounded(founding.text());
+    return founded ? null : new Refusal.NotFounded(founding().text());
   }
 
   private Refusal closedRefusal() {

@@ -1,7 +1,6 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.Effect;
-import io.bowline.raft.core.InvariantViolation;
 import io.bowline.raft.disk.StorageException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -79,11 +78,8 @@ final class RaftStageListener implements LoopListener {
 
   @Override
   public void crashed(Throwable cause) {
-    if (cause instanceof InvariantViolation broken) {
-      node.halt(
-          broken.getMessage() + ": keep the files, and report it; a restart may serve", cause);
-    } else {
-      node.halt("the raft stage threw " + cause + ": restart the process", cause);
-    }
+    node.halt(
+        "the raft stage threw " + cause + ": keep the files, report it, and restart the process",
+        cause);
   }
 }

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -140,14 +141,17 @@ class GreeterTest {
     assertThat(refusals).isEmpty();
   }
 
-  /** What comes of the words; nothing else may. */
   /** Who could be added. */
   private final Set<NodeId> joining = new LinkedHashSet<>();
 
   private final class Connections implements Greeter.Listener {
     @Override
-    public void joins(NodeId id, DirectoryState theirs) {
-      joining.add(id);
+    public void joins(NodeId id, @Nullable DirectoryState theirs) {
+      if (theirs == null) {
+        joining.remove(id);
+      } else {
+        joining.add(id);
+      }
     }
 
     @Override
@@ -252,5 +256,17 @@ class GreeterTest {
 
     assertThat(forEntries.said).hasSize(1); // its next hello will bring the news
     assertThat(joining).as("a membership could bring it in").containsExactly(N2);
+  }
+
+  @Test
+  void aDirectoryCouldBeAddedUntilItsLastStreamIsGone() {
+    greeter.opened(forEntries);
+    answer(Founding.FRESH);
+    greeter.said(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.FRESH)));
+
+    greeter.closed(forEntries);
+    assertThat(joining).containsExactly(N2);
+    greeter.closed(fromThem);
+    assertThat(joining).isEmpty();
   }
 }

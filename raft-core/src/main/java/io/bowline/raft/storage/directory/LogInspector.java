@@ -5,8 +5,6 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageOptions;
@@ -64,7 +62,7 @@ public final class LogInspector {
    * @throws StorageException with what is damaged and the ways out, if that start would refuse
    */
   public Log read() throws StorageException {
-    Hints hints = slots.newest().hints();
+
     LogFiles files =
         new LogFiles(
             disk,
@@ -74,14 +72,7 @@ public final class LogInspector {
     try {
       SnapshotFiles snapshots =
           new SnapshotFiles(disk, directory.resolve(SnapshotFiles.DIRECTORY), 0);
-      SnapshotMeta newest = snapshots.newest();
-      files.read(
-          identity,
-          hints.durableBlock(),
-          Math.max(hints.durableBlock(), hints.atBlock()),
-          ballot().term(),
-          newest == null ? EntryId.ZERO : newest.last(),
-          snapshots.namedIndex());
+      new LogEvidence(slots.newest(), snapshots).read(files, identity, directory);
       return new Log(files.report(), files.view());
     } catch (IOException e) {
       throw StorageException.of(directory + ": the log cannot be read", e);

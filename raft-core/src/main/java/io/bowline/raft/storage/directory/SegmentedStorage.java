@@ -5,7 +5,6 @@ import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
@@ -247,15 +246,10 @@ public final class SegmentedStorage implements StorageProvider {
     Map<Incarnation, StartPair> peers =
         PeersFile.read(disk, directory.resolve(PeersFile.NAME), found);
     BallotFile.Found slots = BallotFile.find(disk, directory, found);
-    Hints hints = slots.newest().hints();
-    requireWhole(hints);
     SnapshotFiles snapshots = snapshots();
-    EntryId snapshot = newestOf(snapshots);
     LogFiles log = logFiles();
-    long term = slots.newest().ballot().term();
-    long used = Math.max(hints.durableBlock(), hints.atBlock());
-    log.read(found, hints.durableBlock(), used, term, snapshot, snapshots.namedIndex());
-    requireFounded(found, term, log.hasEntries());
+    new LogEvidence(slots.newest(), snapshots).read(log, found, directory);
+    requireFounded(found, slots.newest().ballot().term(), log.hasEntries());
     Identity next = found.nextStart(random.nextLong());
     return reopen(lock, next, peers, slots, log, snapshots, random);
   }
@@ -267,11 +261,6 @@ public final class SegmentedStorage implements StorageProvider {
   private SnapshotFiles snapshots() throws IOException {
     return new SnapshotFiles(
         disk, directory.resolve(SnapshotFiles.DIRECTORY), 2 * options.segmentBytes());
-  }
-
-  private static EntryId newestOf(SnapshotFiles snapshots) throws StorageException {
-    SnapshotMeta newest = snapshots.newest();
-    return newest == null ? EntryId.ZERO : newest.last();
   }
 
   /** identity 6: nothing is voted or written before the founding is complete. */
@@ -287,16 +276,6 @@ public final class SegmentedStorage implements StorageProvider {
               + found.founding().state()
               + ": its identity is older than the files beside it. "
               + StorageException.COPIES);
-    }
-  }
-
-  private void requireWhole(Hints hints) throws StorageException {
-    if (hints.wholeUpTo() != 0 || !hints.votePosition().equals(EntryId.ZERO)) {
-      throw new StorageException(
-          directory
-              + ": the ballot says that the log is whole up to "
-              + hints.wholeUpTo()
-              + " only: its repair needs a newer version than feature level 1");
     }
   }
 

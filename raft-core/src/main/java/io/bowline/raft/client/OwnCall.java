@@ -1,0 +1,21 @@
+package io.bowline.raft.client;
+
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Payload;
+
+/** A call that the client makes for itself; nobody waits for its outcome. */
+final class OwnCall extends Call {
+  OwnCall(Kind kind) {
+    super(kind, Payload.EMPTY, 0, false);
+  }
+
+  @Override
+  boolean isOwn() {
+    return true;
+  }
+
+  @Override
+  void deliver(Outcome<Payload> ending) {
+    throw new AssertionError("a call of the client's own has no caller");
+  }
+}

@@ -1,0 +1,61 @@
+package io.bowline.raft.runtime;
+
+import io.bowline.raft.core.Input;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingStatus;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.transport.DirectoryState;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the node the results of its founding and its handshakes, and keeps how far the founding is.
+ */
+final class GreetingStageListener implements GreetingStage.Listener {
+  private final NodeRuntime node;
+  private final NodeMetrics metrics;
+  private volatile FoundingStatus status;
+
+  GreetingStageListener(NodeRuntime node, NodeMetrics metrics, FoundingStatus status) {
+    this.node = node;
+    this.metrics = metrics;
+    this.status = status;
+  }
+
+  /** As it was told last. Any thread. */
+  FoundingStatus status() {
+    return status;
+  }
+
+  @Override
+  public void founded(Membership record) {
+    if (!node.isEnded()) {
+      node.reports().founded(record);
+      node.begin(record);
+    }
+  }
+
+  @Override
+  public void joins(NodeId id, @Nullable DirectoryState theirs) {
+    node.members().joins(id, theirs);
+  }
+
+  @Override
+  public void connected(Peer peer) {
+    if (!node.isEnded()) {
+      node.loop().post(new Input.Connected(peer));
+    }
+  }
+
+  @Override
+  public void founding(FoundingStatus now) {
+    status = now;
+    metrics.set("bowline.founding.complete", now.state() == Founding.State.COMPLETE ? 1 : 0);
+  }
+
+  @Override
+  public void mustEnd(String reason, Throwable cause) {
+    node.halt(reason, cause);
+  }
+}
