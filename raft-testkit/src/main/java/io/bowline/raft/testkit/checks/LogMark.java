@@ -24,6 +24,8 @@ public enum LogMark implements Mark {
   TRUNCATED_OLDER_LEADERS_ENTRIES(FaultArea.NETWORK, FaultArea.NODE),
   /** A log was overwritten from its first entry on. */
   TRUNCATED_FROM_THE_FIRST(FaultArea.NODE),
+  /** A membership entry was overwritten. */
+  TRUNCATED_MEMBERSHIP(FaultArea.OPERATOR),
   /** A directory is complete: the group is founded. */
   FOUNDING_COMPLETE(),
   /** A record of the founding gave way to another one. */

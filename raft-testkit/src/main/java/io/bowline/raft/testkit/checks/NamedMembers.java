@@ -46,9 +46,14 @@ public final class NamedMembers {
     }
   }
 
+  /** The newest one that is committed; null before the group is founded. */
+  public @Nullable Membership committed() {
+    return committed == null ? founding : committed;
+  }
+
   /** Whether the membership that is committed names each member's directory. */
   public boolean all() {
-    Membership now = committed == null ? founding : committed;
+    Membership now = committed();
     return now != null && now.members().stream().allMatch(member -> member.peer() != null);
   }
 }

@@ -59,6 +59,7 @@ final class WrittenMemberships {
 
   /** The entries from there on are gone. */
   void truncated(long first) {
+    simulation.marks().hitIf(held.ceilingKey(first) != null, LogMark.TRUNCATED_MEMBERSHIP);
     held.tailMap(first, true).clear();
   }
 

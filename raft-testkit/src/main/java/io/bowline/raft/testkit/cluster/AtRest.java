@@ -1,8 +1,5 @@
 package io.bowline.raft.testkit.cluster;
 
-import io.bowline.raft.NodeStatus;
-import io.bowline.raft.RaftNode;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.Holdings;
 import io.bowline.raft.testkit.checks.LeakChecks;
 import io.bowline.raft.testkit.checks.RestCosts;
@@ -13,9 +10,6 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.Spent;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +60,7 @@ public final class AtRest {
         }
       }
     }
-    requireOneMembership(whole);
+    new MembershipViews(cluster).require(whole);
     for (SimulatedClient<?, ?> client : cluster.clients()) {
       Life life = client.life();
       if (life != null && !life.isDead()) { // who crashed holds what it had asked for
@@ -122,32 +116,6 @@ public final class AtRest {
       }
     }
     return null;
-  }
-
-  /** Each goes by the last membership in its log, whatever was overwritten before (§6). */
-  private void requireOneMembership(List<Integer> whole) {
-    Map<Integer, CompletableFuture<NodeStatus>> asked = new TreeMap<>();
-    for (int slot : whole) {
-      RaftNode<?, ?> node = cluster.node(slot).node();
-      if (node != null) {
-        simulation.run(() -> asked.put(slot, node.status()));
-      }
-    }
-    simulation.runUntil(simulation.now() + SETTLE_NANOS);
-    Membership first = null;
-    for (Map.Entry<Integer, CompletableFuture<NodeStatus>> answer : asked.entrySet()) {
-      NodeStatus status = answer.getValue().getNow(null);
-      if (status != null && status.haltedBecause() == null) {
-        Membership written = cluster.node(answer.getKey()).checks().effective();
-        Membership expected = written != null ? written : first;
-        first = status.membership();
-        if (expected != null && !expected.equals(first)) {
-          throw simulation.failure(
-              "MEMBERSHIP_IN_FORCE",
-              cluster.id(answer.getKey()) + " goes by " + first + ", in force is " + expected);
-        }
-      }
-    }
   }
 
   /** What the broken nodes do: another life, or one that goes on again, is another answer. */

@@ -52,6 +52,7 @@ public final class CalmPhases {
   void holdToServing() {
     observe(group);
     cluster.network().observe(group);
+    observe(new CalmStrangers(cluster));
     observe(calls);
     cluster.history().observe(calls);
   }

@@ -91,6 +91,7 @@ public final class Cluster {
     List<Member> members = new ArrayList<>();
     for (int slot = 0; slot < settings.nodes().size(); slot++) {
       network.listen(Names.address(slot), slot);
+      network.listen(Names.alias(slot), slot);
       members.add(Member.voter(id(slot), Names.address(slot)));
     }
     Membership initial = new Membership(members, settings.group());

@@ -22,6 +22,8 @@ public enum NodeMark implements Mark {
   LEADER_DEMOTED(FaultArea.OPERATOR),
   /** A learner became a voter. */
   PROMOTED(FaultArea.OPERATOR),
+  /** An operator was refused who wanted to add another directory under a member's id. */
+  STRANGER_REFUSED(FaultArea.DISK, FaultArea.CALM),
   /** A leader's clock stood while its process ran on. */
   LEADER_CLOCK_STOOD(FaultArea.NODE),
   /** A candidate was killed. */

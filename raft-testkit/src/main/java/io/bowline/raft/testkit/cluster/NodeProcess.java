@@ -62,6 +62,11 @@ final class NodeProcess {
     return groups.size() < 2 ? 0 : groups.get(1).lastApplied();
   }
 
+  /** What the listener of the first group was told last. */
+  @Nullable Membership toldMembership() {
+    return groups.isEmpty() ? null : groups.get(0).toldMembership();
+  }
+
   /** Its stages, timers and clock, once it has started. */
   @Nullable SimulatedEnvironment environment() {
     return environment;

@@ -40,6 +40,7 @@ public final class ServedGroup<C, R> {
   private final CalmCaller<C, R> calmCaller;
   private final Service<C, R> service;
   private boolean halted;
+  private @Nullable Membership toldMembership;
 
   /** Opens it, which recovers. */
   ServedGroup(
@@ -84,6 +85,10 @@ public final class ServedGroup<C, R> {
 
   RaftNode<C, R> node() {
     return node;
+  }
+
+  @Nullable Membership toldMembership() {
+    return toldMembership;
   }
 
   void askInCalm() {
@@ -161,6 +166,12 @@ public final class ServedGroup<C, R> {
 
     @Override
     public void leaderChanged(Optional<NodeId> leader, long term) {
+      foreign.called(Seam.LISTENER);
+    }
+
+    @Override
+    public void membershipChanged(Membership membership) {
+      toldMembership = membership;
       foreign.called(Seam.LISTENER);
     }
 

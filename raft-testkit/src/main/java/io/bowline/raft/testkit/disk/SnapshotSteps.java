@@ -6,9 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /** How far a process is with its snapshots, by the names of the files that it changes. */
 public final class SnapshotSteps {
-  private static final String RECEIVED = "received.tmp";
-  private static final String OWN = "new.tmp";
-  private static final String LOG = "log";
+  private static final Path RECEIVED = Path.of("received.tmp");
+  private static final Path OWN = Path.of("new.tmp");
+  private static final Path LOG = Path.of("log");
+  private static final Path SNAPSHOTS = Path.of(SnapshotFiles.DIRECTORY);
 
   /** The name is made durable, older snapshots go; a new file of the log, its name, old ones go. */
   private static final int CHANGES_OF_AN_INSTALL = 8;
@@ -54,11 +55,11 @@ public final class SnapshotSteps {
 
   private @Nullable SnapshotStep step(Path file, boolean goes) {
     Path directory = file.getParent();
-    if (file.endsWith(SnapshotFiles.DIRECTORY)) {
+    if (file.endsWith(SNAPSHOTS)) {
       return ofInstall(SnapshotStep.PUBLISH);
     } else if (directory == null) {
       return null;
-    } else if (directory.endsWith(SnapshotFiles.DIRECTORY)) {
+    } else if (directory.endsWith(SNAPSHOTS)) {
       return goes ? ofInstall(SnapshotStep.PUBLISH) : written(file);
     } else if (!directory.endsWith(LOG)) {
       return null;

@@ -47,6 +47,7 @@ final class FaultMix {
     Prng members = simulation.random("members");
     long mean = members.logUniform(3 * SECOND, 15 * SECOND);
     plague(members.nextInt(3) == 0, mean, () -> new OperatorFault.Demote(anyNode()), 0.5, 10);
+    plague(members.nextInt(4) == 0, mean, () -> new OperatorFault.LoneMove(other()), 3, 8);
   }
 
   private boolean oneIn(int seeds) {

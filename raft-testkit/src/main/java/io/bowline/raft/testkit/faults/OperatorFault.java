@@ -1,11 +1,16 @@
 package io.bowline.raft.testkit.faults;
 
+import io.bowline.raft.RaftAdmin;
+import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.cluster.VoterWish;
 import io.bowline.raft.testkit.simulation.FaultArea;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 
 /** The steps of an operator, each correct, and at the wrong moment. */
 public sealed interface OperatorFault extends Fault {
@@ -32,6 +37,32 @@ public sealed interface OperatorFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       return VoterWish.demote(cluster, cluster.slot(node));
+    }
+  }
+
+  /**
+   * A leader is cut off from the other nodes, and is asked at that instant to move a member to
+   * another address. It is back when another one leads, who overwrites that entry (§6).
+   */
+  record LoneMove(NodeId node) implements OperatorFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      int old = cluster.leaderSlot();
+      RaftNode<?, ?> leader = old < 0 ? null : cluster.node(old).node();
+      if (leader == null || cluster.size() < 3) {
+        return () -> {};
+      }
+      Storm storm = new Storm(cluster, old);
+      storm.cutFromAll(true);
+      RaftAdmin admin = leader.admin().forced().within(Duration.ofMillis(500));
+      cluster
+          .simulation()
+          .run(
+              () -> {
+                CompletableFuture<?> unused = admin.move(node, Names.alias(cluster.slot(node)));
+              });
+      storm.look(() -> cluster.leaderSlot() != old, storm::end);
+      return storm::end;
     }
   }
 

@@ -8,13 +8,22 @@ package io.bowline.raft.testkit.network;
  * @param <T> a record or a sealed interface of records
  */
 final class RecordCodec<T> {
+  /** Forms have no state, and method handles that each run made anew would never get compiled. */
+  private static final ClassValue<Form> FORMS =
+      new ClassValue<>() {
+        @Override
+        protected Form computeValue(Class<?> type) {
+          return new Forms().of(type);
+        }
+      };
+
   private final Class<T> type;
   private final Form form;
   private final ByteWriter writer = new ByteWriter();
 
   private RecordCodec(Class<T> type) {
     this.type = type;
-    this.form = new Forms().of(type);
+    this.form = FORMS.get(type);
   }
 
   /**

@@ -5,8 +5,10 @@ import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.transport.GroupWord;
@@ -148,6 +150,12 @@ public final class SimulatedNetwork {
 
   Prng random() {
     return random;
+  }
+
+  /** The first address at which that machine tries each peer of the group. */
+  public Map<NodeId, String> dialledBy(int slot) {
+    SimulatedTransport endpoint = endpoint(slot);
+    return endpoint == null ? Map.of() : endpoint.book().first(Names.GROUP);
   }
 
   // Faults.

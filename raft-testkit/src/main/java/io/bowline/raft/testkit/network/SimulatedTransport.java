@@ -32,7 +32,7 @@ final class SimulatedTransport implements Transport {
   private final Life life;
   private final String address;
   private final Set<GroupId> groups = new LinkedHashSet<>();
-  private final Map<GroupId, Map<NodeId, List<String>>> peers = new LinkedHashMap<>();
+  private final AddressBook peers = new AddressBook();
   private final Map<NodeId, Link> links = new LinkedHashMap<>();
   private final List<Connection> accepted = new ArrayList<>();
   private final Map<Route, SimulatedLink> routes = new LinkedHashMap<>();
@@ -115,7 +115,7 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public void peers(GroupId group, Map<NodeId, List<String>> addresses) {
-    peers.put(group, new LinkedHashMap<>(addresses));
+    peers.put(group, addresses);
     for (Map.Entry<NodeId, List<String>> peer : addresses.entrySet()) {
       if (!peer.getKey().equals(local().node())) {
         links.computeIfAbsent(peer.getKey(), Link::new).open(group);
@@ -123,23 +123,13 @@ final class SimulatedTransport implements Transport {
     }
   }
 
-  private boolean wants(GroupId group, NodeId peer) {
-    Map<NodeId, List<String>> known = peers.get(group);
-    return known != null && known.containsKey(peer);
-  }
-
-  /** All places where that node may be tried. */
-  private List<String> addressesOf(NodeId peer) {
-    Set<String> all = new LinkedHashSet<>();
-    for (Map<NodeId, List<String>> known : peers.values()) {
-      all.addAll(known.getOrDefault(peer, List.of()));
-    }
-    return List.copyOf(all);
+  AddressBook book() {
+    return peers;
   }
 
   @Override
   public boolean send(GroupId group, Peer to, Message message) {
-    if (isGone() || (!isReply(message) && !wants(group, to.id()))) {
+    if (isGone() || (!isReply(message) && !peers.wants(group, to.id()))) {
       return false;
     }
     SimulatedLink link = routes.get(new Route(group, to, !isReply(message), isOfEntries(message)));
@@ -157,7 +147,7 @@ final class SimulatedTransport implements Transport {
 
   /** By where it was meant to be from the beginning. */
   private @Nullable Integer slotOf(NodeId node) {
-    List<String> places = addressesOf(node);
+    List<String> places = peers.of(node);
     return places.isEmpty() ? null : network.slotOf(places.get(0));
   }
 
@@ -290,7 +280,7 @@ final class SimulatedTransport implements Transport {
 
     /** Where it is tried now: an attempt that failed tries the next place. */
     private @Nullable Integer slotToDial() {
-      List<String> places = addressesOf(peer);
+      List<String> places = peers.of(peer);
       return places.isEmpty() ? null : network.slotOf(places.get(attempts % places.size()));
     }
 
@@ -334,7 +324,7 @@ final class SimulatedTransport implements Transport {
       network.made(made);
       other.accept(made);
       for (GroupId group : List.copyOf(groups)) {
-        if (wants(group, peer)) {
+        if (peers.wants(group, peer)) {
           made.open(group);
         }
       }
@@ -365,7 +355,7 @@ final class SimulatedTransport implements Transport {
     }
 
     void open(GroupId group) {
-      if (!wants(group, peer)) {
+      if (!peers.wants(group, peer)) {
         return;
       }
       for (boolean forEntries : new boolean[] {false, true}) {

@@ -30,4 +30,9 @@ public final class Names {
   public static String address(int slot) {
     return id(slot) + ":7000";
   }
+
+  /** Another name of the same place, to which an operator may move it. */
+  public static String alias(int slot) {
+    return id(slot) + ".moved:7000";
+  }
 }

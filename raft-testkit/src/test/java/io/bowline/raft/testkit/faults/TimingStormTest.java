@@ -77,6 +77,11 @@ class TimingStormTest {
   }
 
   @Test
+  void aMembershipEntryIsOverwritten() {
+    requireMark(LogMark.TRUNCATED_MEMBERSHIP, new OperatorFault.LoneMove(FIRST));
+  }
+
+  @Test
   void aWriteWaitsForRoom() {
     requireMark(LogMark.WRITE_HELD_FOR_ROOM, new TimingStorm.HeldForRoom(FIRST));
   }
