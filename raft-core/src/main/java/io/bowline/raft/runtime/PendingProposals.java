@@ -24,6 +24,9 @@ final class PendingProposals {
     long minDeadlineNanos;
     long endedBytes; // of those that are not settled, once nobody waits for any of them
 
+    /** The apply stage goes through its proposals without the lock, and gives them back itself. */
+    boolean isClaimed;
+
     Run(EntryId first, List<? extends Proposal> proposals) {
       this.first = first;
       this.count = proposals.size();
@@ -55,7 +58,7 @@ final class PendingProposals {
         }
       }
       minDeadlineNanos = next;
-      if (!somebodyWaits) {
+      if (!somebodyWaits && !isClaimed) {
         forget();
       }
     }
@@ -92,6 +95,7 @@ final class PendingProposals {
         if (!run.isForgotten()) {
           claimed = claimed == null ? new ArrayList<>() : claimed;
           claimed.add(run);
+          run.isClaimed = true;
         }
       }
     }
@@ -133,6 +137,7 @@ final class PendingProposals {
       for (Run run : runs) {
         if (isSettledBy(run, last)) {
           settled.add(run);
+          run.isClaimed = true;
         }
       }
     }

@@ -150,21 +150,15 @@ final class SnapshotJob {
     try {
       state = source.capture();
     } catch (Exception | Error e) { // the machine is as it was, and the log stays
-      failed(e, receivers);
+      tell(receivers, failed(e));
       return;
     } finally {
       Foreign.clean("the state machine's snapshot");
     }
     SnapshotMeta meta = meta();
     CapturedSessions captured = sessions.capture();
-    writing = true;
-    boolean begun = false;
-    try {
-      stage.execute(() -> write(meta, captured, state, receivers));
-      begun = true;
-    } finally {
-      writing = begun;
-    }
+    writing = true; // the stage takes each task in the end, and may have done it when it returns
+    stage.execute(() -> write(meta, captured, state, receivers));
   }
 
   private SnapshotMeta meta() {
@@ -192,6 +186,7 @@ final class SnapshotJob {
     long begun = applied;
     SnapshotCompression compression = config.compression();
     SnapshotBoard.Work work = board.begin(Kind.TAKING, null, meta.last().index(), 0);
+    SnapshotOutcome outcome;
     try (SnapshotWriter writer = files.create(meta, work.before(pace))) {
       sessions.writeTo(writer.sessions());
       try (OutputStream out = compression.compress(writer.state(compression.code()))) {
@@ -201,15 +196,16 @@ final class SnapshotJob {
       due = begun + interval(writer.bytes());
       noteApplied(meta.last().index(), begun);
       taken(meta, writer.bytes(), environment.nanoTime() - started);
-      tell(receivers, new SnapshotOutcome.Taken(meta.last().index(), writer.bytes()));
+      outcome = new SnapshotOutcome.Taken(meta.last().index(), writer.bytes());
     } catch (Throwable e) {
-      failed(e, receivers);
+      outcome = failed(e);
     } finally {
       letGo(state);
       Foreign.clean("the state machine's snapshot");
       work.end();
       writing = false;
     }
+    tell(receivers, outcome); // only now: a receiver may ask for the next one at once
   }
 
   private void letGo(Applier.Captured state) {
@@ -255,15 +251,14 @@ final class SnapshotJob {
     compact.run();
   }
 
-  private void failed(Throwable e, List<Consumer<SnapshotOutcome>> receivers) {
+  private NotTaken failed(Throwable e) {
     due = applied + config.snapshotLogBytes() / RETRIES;
     if (pace.isOver()) {
-      tell(receivers, new NotTaken(Reason.CLOSED, "the node ends"));
-      return;
+      return new NotTaken(Reason.CLOSED, "the node ends");
     }
     foreign.tell("no snapshot was written: it is tried again later", e);
     boolean isFull = e instanceof StorageException error && error.retryable();
-    tell(receivers, new NotTaken(isFull ? Reason.DISK_FULL : Reason.FAILED, String.valueOf(e)));
+    return new NotTaken(isFull ? Reason.DISK_FULL : Reason.FAILED, String.valueOf(e));
   }
 
   // ---- who has asked

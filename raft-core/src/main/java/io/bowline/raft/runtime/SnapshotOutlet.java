@@ -77,7 +77,7 @@ final class SnapshotOutlet {
       takeOne();
       return null;
     }
-    long offset = reader.meta().id().equals(ask.id()) ? ask.offset() : 0;
+    long offset = offsetIn(reader, ask);
     Payload chunk = chunk(reader, offset);
     sending.put(ask.to(), new Sending(reader, work(before, reader, ask), environment.nanoTime()));
     return new Message.SnapshotChunk(
@@ -99,7 +99,7 @@ final class SnapshotOutlet {
             ? before.work()
             : board.begin(
                 Kind.SENDING, ask.to().id(), reader.meta().last().index(), reader.bytes());
-    work.reached(ask.offset());
+    work.reached(offsetIn(reader, ask));
     return work;
   }
 
@@ -115,8 +115,13 @@ final class SnapshotOutlet {
     return open(ask);
   }
 
+  /** The offset is of the snapshot that the peer names: another one may be shorter than that. */
   private static boolean serves(SnapshotReader reader, Effect.SendSnapshot ask) {
-    return reader.meta().last().index() >= ask.atLeast() && ask.offset() <= reader.bytes();
+    return reader.meta().last().index() >= ask.atLeast() && offsetIn(reader, ask) <= reader.bytes();
+  }
+
+  private static long offsetIn(SnapshotReader reader, Effect.SendSnapshot ask) {
+    return reader.meta().id().equals(ask.id()) ? ask.offset() : 0;
   }
 
   /** The one that the peer has begun to take, if it is still there; else the newest. */

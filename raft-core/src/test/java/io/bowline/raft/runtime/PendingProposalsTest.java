@@ -22,7 +22,11 @@ class PendingProposalsTest {
     private final String name;
 
     Told(String name, long deadlineNanos) {
-      super(EntryType.COMMAND, null, Payload.EMPTY, deadlineNanos, null);
+      this(name, deadlineNanos, null);
+    }
+
+    Told(String name, long deadlineNanos, @Nullable ReplyBuffer replies) {
+      super(EntryType.COMMAND, null, Payload.EMPTY, deadlineNanos, replies);
       this.name = name;
     }
 
@@ -237,5 +241,19 @@ class PendingProposalsTest {
     assertThat(told()).containsExactly("a unknown", "b unknown");
 
     assertThat(pending.claim(TailCacheTest.batch(7, 1, 2), outcomes)).containsExactly(c);
+  }
+
+  @Test
+  void aDeadlineBetweenTheAnswerAndTheEndOfItsBatchGivesNothingBackTwice() {
+    Told remote = new Told("a", 10, new ReplyBuffer(new RecordedReplies()));
+    pending.add(new EntryId(1, 1), admitted(remote));
+    pending.claim(TailCacheTest.batch(1, 1, 1), outcomes);
+    outcomes.committed(remote, 1, "reply", null);
+
+    pending.expire(10, outcomes);
+    pending.applied(new EntryId(1, 1), outcomes);
+
+    assertThat(told()).containsExactly("a committed at 1");
+    assertThat(held()).isEqualTo("0 of 0 bytes");
   }
 }

@@ -102,4 +102,31 @@ class SnapshotOutletTest {
 
     assertThat(taken).as("while that one is on its way").isOne();
   }
+
+  @Test
+  void aPeerThatOnceTookALargeSnapshotIsSentASmallerOne() throws IOException {
+    Snapshots.publish(files, 5, 0, STATE_BYTES);
+    Message.SnapshotChunk large = part(null, 0, 1);
+    Snapshots.publish(files, 10, 0, 100);
+
+    Message.SnapshotChunk small = part(large.id(), large.size(), 6);
+
+    assertThat(small.last().index()).isEqualTo(10);
+    assertThat(small.offset()).isZero();
+  }
+
+  @Test
+  void aPeerThatWasGivenUpWaitsTwiceAsLongEachTimeUpToABound() throws IOException {
+    Snapshots.publish(files, 5, 0, 100);
+    part(null, 0, 1);
+    assertThat(outlet.letGo(4)).as("it keeps no log up to there").isNull();
+
+    for (int seconds : new int[] {10, 20, 40, 80, 160, 320, 640, 640}) {
+      assertThat(outlet.letGo(5)).isEqualTo(PEER.id());
+      now += seconds * 1_000_000_000L - 1;
+      assertThat(asked(null, 0, 1)).isNull();
+      now++;
+      assertThat(asked(null, 0, 1)).isNotNull();
+    }
+  }
 }

@@ -1,0 +1,266 @@
+package io.bowline.raft.runtime;
+
+import static io.bowline.raft.runtime.ManualEnvironment.MILLI;
+import static io.bowline.raft.runtime.ManualEnvironment.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.core.CoreConfig;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.SnapshotCompression;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.transport.LocalNode;
+import io.bowline.raft.transport.Transport;
+import io.bowline.raft.transport.TransportHandler;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The whole runtime of a group's only member in a {@link ManualEnvironment}, and all that it tells.
+ */
+final class ManualNode {
+  static final long SNAPSHOT_LOG_BYTES = 80_000;
+  static final long SNAPSHOT_BYTES_A_SECOND = 4 << 20;
+  static final long MAX_PINNED_BYTES = 500_000;
+  static final RuntimeConfig CONFIG =
+      new RuntimeConfig(
+          5_000,
+          100,
+          1 << 20,
+          5_000,
+          64 << 20,
+          5_000,
+          10 * SECOND,
+          1 << 20,
+          1 << 20,
+          SNAPSHOT_LOG_BYTES,
+          SNAPSHOT_BYTES_A_SECOND,
+          MAX_PINNED_BYTES,
+          SnapshotCompression.NONE,
+          100 * MILLI);
+
+  final ManualEnvironment world;
+  final CountingApplier machine = new CountingApplier();
+  final RecordedMetrics metrics = new RecordedMetrics();
+
+  /** Events, and calls of the transport. */
+  final List<String> told = new ArrayList<>();
+
+  /** Of proposals and reads, in the order in which they ended. */
+  final List<Object> outcomes = new ArrayList<>();
+
+  final NodeSetup setup;
+  final NodeRuntime runtime;
+
+  /** What the transport was told last. */
+  Map<NodeId, List<String>> dialled = Map.of();
+
+  /** Opens the directory on that world's disk, or makes it; nothing runs yet. */
+  ManualNode(ManualEnvironment world) throws StorageException {
+    this.world = world;
+    SegmentedStorage place = Fixture.on(world.disk, Fixture.SMALL);
+    Membership alone = Membership.of(Member.voter(Fixture.NODE, "n1:1"));
+    RandomGenerator random = world.random("storage");
+    RaftStorage storage =
+        place.exists()
+            ? place.resume(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, random)
+            : place.bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, alone, random);
+    CoreConfig core =
+        new CoreConfig(
+            Fixture.NODE,
+            storage.identity().incarnation(),
+            100 * MILLI,
+            SECOND,
+            1 << 20,
+            16,
+            1 << 18,
+            64 << 20,
+            5_000,
+            true,
+            true);
+    NodeWorld own = new NodeWorld(world, Fixture.GROUP, Fixture.NODE);
+    this.setup =
+        new NodeSetup(
+            Fixture.GROUP,
+            core,
+            CONFIG,
+            storage,
+            new Unconnected(),
+            own,
+            machine,
+            new Events(),
+            metrics,
+            null,
+            false);
+    this.runtime = new NodeRuntime(setup);
+  }
+
+  /** One that leads, and has applied its first entry. */
+  static ManualNode leading(ManualEnvironment world) throws StorageException {
+    ManualNode node = new ManualNode(world);
+    node.runtime.start();
+    world.pass(MILLI);
+    assertThat(node.runtime.view().role()).isEqualTo(NodeRole.LEADER);
+    return node;
+  }
+
+  /** Hands over a command of that size with five seconds of time; no stage has run yet. */
+  void offer(int bytes) {
+    Proposal proposal =
+        new Proposal(
+            EntryType.COMMAND,
+            null,
+            Payload.of(new byte[bytes]),
+            world.nanoTime() + 5 * SECOND,
+            null) {
+          @Override
+          protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
+            outcomes.add("committed " + index);
+          }
+
+          @Override
+          protected void refused(Refusal refusal) {
+            outcomes.add(refusal);
+          }
+
+          @Override
+          protected void unknown(String reason) {
+            outcomes.add("unknown: " + reason);
+          }
+        };
+    note(runtime.propose(List.of(proposal), false));
+  }
+
+  void propose(int bytes) {
+    offer(bytes);
+    world.run();
+  }
+
+  /** Hands over a read with five seconds of time; no stage has run yet. */
+  void offerRead() {
+    Query query =
+        new Query(0, world.nanoTime() + 5 * SECOND, null) {
+          @Override
+          protected Answer run(long lastApplied) {
+            return new Answer(() -> outcomes.add("read " + lastApplied), 0);
+          }
+
+          @Override
+          protected void refused(Refusal refusal) {
+            outcomes.add(refusal);
+          }
+        };
+    note(runtime.read(List.of(query), false));
+  }
+
+  private void note(@Nullable Refusal refusal) {
+    if (refusal != null) {
+      outcomes.add(refusal);
+    }
+  }
+
+  SnapshotOutcome snapshot() {
+    List<SnapshotOutcome> heard = new ArrayList<>();
+    runtime.snapshot(heard::add);
+    world.run();
+    assertThat(heard).hasSize(1);
+    return heard.get(0);
+  }
+
+  void close() {
+    CompletableFuture<?> closed = runtime.close();
+    world.pass(SECOND);
+    assertThat(closed).isCompleted();
+  }
+
+  private final class Events implements NodeEvents {
+    @Override
+    public void roleChanged(NodeRole role, long term, @Nullable NodeId leader) {
+      told.add(role + " " + term);
+    }
+
+    @Override
+    public void membershipChanged(Membership membership) {
+      told.add("members " + membership.members().size());
+    }
+
+    @Override
+    public void serving(boolean serving) {
+      told.add("serving " + serving);
+    }
+
+    @Override
+    public void snapshotTaken(long index, long bytes) {
+      told.add("taken " + index);
+    }
+
+    @Override
+    public void stateRestored(long index) {
+      told.add("restored " + index);
+    }
+
+    @Override
+    public void halted(String reason, @Nullable Throwable cause) {
+      told.add("halted");
+    }
+  }
+
+  private final class Unconnected implements Transport {
+    @Override
+    public void start(LocalNode local, TransportHandler handler) {}
+
+    @Override
+    public void openGroup(GroupId group) {
+      told.add("group opened");
+    }
+
+    @Override
+    public void closeGroup(GroupId group) {
+      told.add("group closed");
+    }
+
+    @Override
+    public void peers(GroupId group, Map<NodeId, List<String>> addresses) {
+      dialled = addresses;
+    }
+
+    @Override
+    public boolean send(GroupId group, Peer to, Message message) {
+      return false;
+    }
+
+    @Override
+    public void reset(GroupId group, Peer peer, String reason) {
+      told.add("reset " + peer.id());
+    }
+
+    @Override
+    public void health(GroupId group, boolean serving) {
+      told.add("health " + serving);
+    }
+
+    @Override
+    public String address() {
+      return "n1:1";
+    }
+
+    @Override
+    public void close() {}
+  }
+}

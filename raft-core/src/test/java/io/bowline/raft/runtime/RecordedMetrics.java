@@ -1,0 +1,38 @@
+package io.bowline.raft.runtime;
+
+import io.bowline.raft.model.NodeId;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Keeps the last value of each gauge and timer, and the sum of each counter. */
+final class RecordedMetrics implements NodeMetrics {
+  final Map<String, Long> values = new TreeMap<>();
+  int calls;
+  int closes;
+
+  @Override
+  public void set(String name, long value) {
+    calls++;
+    values.put(name, value);
+  }
+
+  @Override
+  public void set(String name, NodeId peer, long value) {
+    set(name + " " + peer, value);
+  }
+
+  @Override
+  public void add(String name, long delta) {
+    set(name, values.getOrDefault(name, 0L) + delta);
+  }
+
+  @Override
+  public void time(String name, long nanos) {
+    set(name, nanos);
+  }
+
+  @Override
+  public void close() {
+    closes++;
+  }
+}

@@ -1,0 +1,176 @@
+package io.bowline.raft.storage.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.snapshot.Snapshots;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Identity, peers and ballot by themselves: all comes back, and each byte and length is looked at.
+ */
+class DirectoryFilesTest {
+  private static final Path FILE = Path.of("/file");
+  private static final Incarnation OWN = Fixture.SELF.incarnation();
+  private static final Membership RECORD = Snapshots.meta(1).founding();
+  private static final Identity IDENTITY =
+      new Identity(
+          Fixture.CLUSTER,
+          Fixture.GROUP,
+          Fixture.NODE,
+          OWN,
+          List.of(new Incarnation(1, 2), new Incarnation(3, 4)),
+          Fixture.INITIAL,
+          Founding.complete(RECORD),
+          new Identity.Starts(2, List.of(-1L, -2L)),
+          "a copy");
+  private static final BallotSlot SLOT =
+      new BallotSlot(
+          7,
+          Fixture.CLUSTER,
+          OWN,
+          new Ballot(3, Fixture.OTHER),
+          new Hints(11, 12, new EntryId(13, 2), 14, 15));
+
+  /** With that number there, and the checksum at its end made right. */
+  private static byte[] with(byte[] whole, int at, int value) {
+    byte[] bytes = whole.clone();
+    ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).putInt(at, value);
+    out.putInt(bytes.length - 4, Fields.checksum(out, 0, bytes.length - 4, new CRC32C()));
+    return bytes;
+  }
+
+  /** Each way to cut it short, and one flipped bit in each byte. */
+  private static List<byte[]> spoilt(byte[] whole) {
+    List<byte[]> all = new ArrayList<>();
+    for (int at = 0; at < whole.length; at++) {
+      byte[] flipped = whole.clone();
+      flipped[at] ^= (byte) 0x80;
+      all.add(flipped);
+      all.add(Arrays.copyOf(whole, at));
+    }
+    return all;
+  }
+
+  private static Map<Incarnation, StartPair> starts(int count) {
+    Map<Incarnation, StartPair> starts = new LinkedHashMap<>();
+    for (int i = 0; i < count; i++) {
+      starts.put(new Incarnation(i, 9), new StartPair(i + 1, -i));
+    }
+    return starts;
+  }
+
+  private static Map<Incarnation, StartPair> peers(byte[] bytes) throws IOException {
+    CrashDisk disk = new CrashDisk();
+    WholeFile.write(disk, FILE, bytes);
+    return PeersFile.read(disk, FILE, IDENTITY);
+  }
+
+  private static byte[] slot() {
+    byte[] bytes = new byte[512];
+    SLOT.encode().get(bytes);
+    return bytes;
+  }
+
+  private static @Nullable BallotSlot slot(byte[] bytes, int place) throws StorageException {
+    return BallotSlot.decode(FILE, ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN), place);
+  }
+
+  @Test
+  void allComesBack() throws IOException {
+    assertThat(IdentityFile.decode(FILE, IdentityFile.encode(IDENTITY))).isEqualTo(IDENTITY);
+    assertThat(peers(PeersFile.encode(OWN, starts(PeersFile.MOST))))
+        .isEqualTo(starts(PeersFile.MOST));
+    assertThat(slot(slot(), 1)).isEqualTo(SLOT);
+  }
+
+  @Test
+  void aSpoiltFileIsRefusedAndASpoiltSlotIsNone() throws StorageException {
+    for (byte[] bytes : spoilt(IdentityFile.encode(IDENTITY))) {
+      assertThatThrownBy(() -> IdentityFile.decode(FILE, bytes))
+          .isInstanceOf(StorageException.class);
+    }
+    for (byte[] bytes : spoilt(PeersFile.encode(OWN, starts(2)))) {
+      assertThatThrownBy(() -> peers(bytes)).isInstanceOf(StorageException.class);
+    }
+    for (byte[] bytes : spoilt(slot())) {
+      assertThat(slot(bytes, 1)).isNull();
+    }
+    assertThat(slot(slot(), 0)).as("in the other one's place").isNull();
+    assertThat(slot(with(slot(), 0, 1), 1)).as("of another kind").isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, 1, magic",
+    "8, 3, version 3",
+    "12, 8, checksum",
+    "16, 3, nonces",
+    "40, -1, negative",
+    "44, -1, negative",
+    "48, -1, negative",
+    "56, -1, negative",
+    "60, -1, negative",
+    "40, 1, do not agree",
+    "52, 4, state 4"
+  })
+  void anIdentityThatCannotBeIsRefusedWithTheReason(int at, int value, String why) {
+    assertThatThrownBy(
+            () -> IdentityFile.decode(FILE, with(IdentityFile.encode(IDENTITY), at, value)))
+        .isInstanceOf(StorageException.class)
+        .hasMessageContaining(why);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, 1, magic",
+    "8, 2, version 2",
+    "12, 1, checksum",
+    "16, 1, another directory",
+    "52, -1, twice or wrongly",
+    "64, 0, twice or wrongly"
+  })
+  void peersThatCannotBeAreRefusedWithTheReason(int at, int value, String why) {
+    assertThatThrownBy(() -> peers(with(PeersFile.encode(OWN, starts(2)), at, value)))
+        .isInstanceOf(StorageException.class)
+        .hasMessageContaining(why);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"8, 3, version 3", "12, 1, flags 1", "20, -1, cannot be", "92, -1, cannot be"})
+  void aSlotThatCannotBeIsRefusedWithTheReason(int at, int value, String why) {
+    assertThatThrownBy(() -> slot(with(slot(), at, value), 1))
+        .isInstanceOf(StorageException.class)
+        .hasMessageContaining(why);
+  }
+
+  @Test
+  void segmentsOfEarlierIncarnationsAreItsOwn() {
+    assertThat(IDENTITY.owns(new Incarnation(3, 4))).isTrue();
+    assertThat(IDENTITY.owns(new Incarnation(4, 3))).isFalse();
+  }
+}
