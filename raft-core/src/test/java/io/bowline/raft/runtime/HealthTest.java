@@ -90,6 +90,18 @@ class HealthTest {
   }
 
   @Test
+  void workThatComesAfterARestHasAllOfItsTime() {
+    health.applies(7, 7, true, now); // a read
+    health.applies(7, 7, false, now);
+    after(5 * T);
+
+    health.applies(7, 8, true, now);
+
+    assertThat(health.trouble(now)).isNull();
+    assertThat(health.nextLookNanos(now)).isEqualTo(now + T);
+  }
+
+  @Test
   void manyWritesInARowAreNoStall() {
     for (int write = 0; write < 10; write++) {
       health.writes(true, write, now);

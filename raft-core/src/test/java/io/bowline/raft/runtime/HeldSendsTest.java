@@ -67,4 +67,31 @@ class HeldSendsTest {
 
     assertThat(out).hasSize(2).contains(vote);
   }
+
+  @Test
+  void onlyAMatchOfTheSameReplicationTermAndPeerSaysAnotherOneBetter() {
+    Effect.Send match = reply(2, 5, 1);
+    Effect.Send refusal =
+        new Effect.Send(LEADER, new Message.AppendReply(SELF, 2, 1, false, 5, 5, List.of()), 1);
+    Effect.Send ofAnother =
+        new Effect.Send(LEADER, new Message.AppendReply(SELF, 2, 2, true, 5, 5, List.of()), 1);
+    Effect.Send toAnother =
+        new Effect.Send(new Peer(LEADER.id(), new Incarnation(0, 3)), match.message(), 1);
+
+    for (Effect.Send later :
+        List.of(refusal, ofAnother, toAnother, reply(3, 5, 1), reply(2, 4, 1))) {
+      assertThat(setFree(match, later)).containsExactly(match, later);
+    }
+    assertThat(setFree(refusal, match)).containsExactly(refusal, match);
+    assertThat(setFree(match, match)).containsExactly(match);
+  }
+
+  private static List<Effect.Send> setFree(Effect.Send first, Effect.Send second) {
+    List<Effect.Send> sent = new ArrayList<>();
+    HeldSends both = new HeldSends(sent::add);
+    both.send(first);
+    both.send(second);
+    both.durable(1);
+    return sent;
+  }
 }

@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +62,7 @@ class StageExecutorTest {
   void tasksThatFollowOneAnotherHaveOneThread() {
     for (int i = 0; i < 100; i++) {
       whoRuns().join();
-      await().until(() -> executor.engaged() == 0);
+      await().pollInterval(Duration.ofMillis(1)).until(() -> executor.engaged() == 0);
     }
 
     assertThat(executor.threads()).isEqualTo(1);

@@ -240,7 +240,12 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     if (index > committed.last()) {
       firstReport(slot, termLedBy(slot, index), index);
     }
-    marks.hitIf(index > nodes[slot].durable().log().last(), ReplicationMark.COMMIT_AHEAD_OF_DISK);
+    if (index > nodes[slot].durable().log().last()) {
+      marks.hit(ReplicationMark.COMMIT_AHEAD_OF_DISK);
+      TermRuns written = nodes[slot].log();
+      boolean isAnother = index <= written.last() && !committed.holds(index, written.termAt(index));
+      marks.hitIf(isAnother, ReplicationMark.COMMIT_OVER_ENTRY_IN_FORCE);
+    }
     simulation.observer().commit(simulation.now(), slot, index);
   }
 

@@ -62,6 +62,8 @@ public enum ReplicationMark implements Mark {
   COMMITTED_BY_OLD_LEADER(FaultArea.NETWORK),
   /** A follower knew of a commit above what its disk held. */
   COMMIT_AHEAD_OF_DISK(FaultArea.NETWORK, FaultArea.DISK),
+  /** A node committed an index while its disk was forcing the entry that was overwritten there. */
+  COMMIT_OVER_ENTRY_IN_FORCE(FaultArea.NODE),
   /** A follower's window was full, by its bytes. */
   LIMIT_INFLIGHT_BYTES(FaultArea.NETWORK, FaultArea.NODE),
   /** By its messages. */

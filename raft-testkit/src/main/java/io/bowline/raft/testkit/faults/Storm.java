@@ -9,6 +9,7 @@ final class Storm {
   private final Cluster cluster;
   private final int middle;
   private final boolean[] cut;
+  private boolean writersAreAway;
   private boolean ended;
 
   Storm(Cluster cluster, int middle) {
@@ -50,6 +51,19 @@ final class Storm {
     }
   }
 
+  /** No new command is asked, and no client reaches a node with one that it repeats. */
+  void keepWritersAway(boolean away) {
+    if (away != writersAreAway) {
+      writersAreAway = away;
+      cluster.history().questions().onlyQueries(away);
+      for (int client = cut.length; client < cluster.machines(); client++) {
+        for (int node = 0; node < cut.length; node++) {
+          cluster.network().block(client, node, away);
+        }
+      }
+    }
+  }
+
   /** Does it after so long, unless the storm has ended. */
   void later(long nanos, Runnable next) {
     Simulation simulation = cluster.simulation();
@@ -79,6 +93,7 @@ final class Storm {
 
   void end() {
     cutFromAll(false);
+    keepWritersAway(false);
     ended = true;
   }
 }

@@ -32,6 +32,7 @@ final class TimingMix {
     mix.plague(oneIn(8), draw(3, 15), this::lateVoteRequest, 4, 8);
     mix.plague(oneIn(8), draw(3, 15), this::apartDeadlines, 6, 10);
     mix.plague(oneIn(8), draw(3, 15), this::repairFails, 4, 8);
+    mix.once(oneIn(10), 8 * SECOND, () -> new TimingStorm.OverwriteInForce(4 * SECOND), 4, 5);
   }
 
   private boolean oneIn(int seeds) {

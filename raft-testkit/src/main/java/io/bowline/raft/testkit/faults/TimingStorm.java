@@ -278,4 +278,38 @@ sealed interface TimingStorm extends Fault {
       }
     }
   }
+
+  /**
+   * A leader's disk stalls in a write of entries that reach nobody. The next leader overwrites them
+   * there, and tells of its commit over a new connection before that force returns: it proves
+   * nothing of the entry that stands there now (durability O3). Nobody else writes meanwhile, so
+   * that the new connection's first probe fits.
+   *
+   * @param stallNanos how long the force takes
+   */
+  record OverwriteInForce(long stallNanos) implements TimingStorm {
+    private static final long WRITES_NANOS = 200_000_000;
+    private static final long COMMIT_NANOS = 200_000_000;
+
+    @Override
+    public Runnable strike(Cluster cluster) {
+      int old = cluster.leaderSlot();
+      if (old < 0 || cluster.size() < 3) {
+        return () -> {};
+      }
+      Storm storm = new Storm(cluster, old);
+      cluster.stall(old, stallNanos);
+      storm.fail(true, false);
+      storm.later(WRITES_NANOS, () -> storm.keepWritersAway(true));
+      storm.look(
+          () -> cluster.leaderSlot() != old,
+          () ->
+              storm.later(
+                  COMMIT_NANOS, () -> cluster.network().breakBetween(old, cluster.leaderSlot())));
+      return () -> {
+        storm.fail(false, false);
+        storm.end();
+      };
+    }
+  }
 }

@@ -82,6 +82,13 @@ class TimingStormTest {
   }
 
   @Test
+  void anOverwriteIsCommittedWhileWhatItOverwritesIsForced() {
+    requireMark(
+        ReplicationMark.COMMIT_OVER_ENTRY_IN_FORCE,
+        new TimingStorm.OverwriteInForce(4_000 * MILLI));
+  }
+
+  @Test
   void aWriteWaitsForRoom() {
     requireMark(LogMark.WRITE_HELD_FOR_ROOM, new TimingStorm.HeldForRoom(FIRST));
   }
