@@ -6,6 +6,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,7 @@ final class StageExecutor implements Executor {
 
   private final String name;
   private final int maxThreads;
+  private final Consumer<Thread> start;
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
 
   /** Tasks that wait or run. */
@@ -34,6 +36,12 @@ final class StageExecutor implements Executor {
   private volatile boolean closed;
 
   StageExecutor(String name, int maxThreads) {
+    this(name, maxThreads, Thread::start);
+  }
+
+  /** {@code start} throws where the process can have no more threads. */
+  StageExecutor(String name, int maxThreads, Consumer<Thread> start) {
+    this.start = start;
     this.name = name;
     this.maxThreads = Math.min(maxThreads, MAX_THREADS);
     this.workers = new Worker[this.maxThreads];
@@ -97,7 +105,7 @@ final class StageExecutor implements Executor {
       workers[slot] = worker;
       started++;
       try {
-        worker.start();
+        start.accept(worker);
         return true;
       } catch (Throwable e) { // no memory for another thread: those that are there go on
         workers[slot] = null;

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The handshake of n1, which is complete, with n2, word for word. */
 @NullMarked
@@ -101,11 +103,16 @@ class GreeterTest {
   private final List<String> refusals = new ArrayList<>();
   private final Link forEntries = new Link(true, true);
   private final Link fromThem = new Link(false, false);
+  private Founder founder;
   private Greeter greeter;
   private Membership record;
 
   @BeforeEach
   void isComplete() throws Exception {
+    begin(true);
+  }
+
+  private void begin(boolean complete) throws Exception {
     Membership list = Membership.of(Member.voter(N1, "n1:1"), Member.voter(N2, "n2:1"));
     RaftStorage storage =
         Fixture.on(new CrashDisk())
@@ -114,7 +121,9 @@ class GreeterTest {
     record =
         Membership.of(Member.voter(N1, "n1:1").named(own), Member.voter(N2, "n2:1").named(THEIRS));
     storage.saveFounding(Founding.written(record));
-    storage.saveFounding(Founding.complete(record));
+    if (complete) {
+      storage.saveFounding(Founding.complete(record));
+    }
     DirectoryState state =
         new DirectoryState(
             own,
@@ -123,7 +132,7 @@ class GreeterTest {
             list.listHash(),
             Membership.FEATURE_LEVEL,
             "n1:1");
-    Founder founder = new Founder(N1, state, list, false, 0, 1_000_000_000L);
+    founder = new Founder(N1, state, list, false, 0, 1_000_000_000L);
     StartMemory memory =
         new StartMemory(
             storage,
@@ -268,5 +277,92 @@ class GreeterTest {
     assertThat(joining).containsExactly(N2);
     greeter.closed(fromThem);
     assertThat(joining).isEmpty();
+  }
+
+  private DirectoryState startedAs(StartPair start) {
+    return new DirectoryState(
+        THEIRS,
+        start,
+        Founding.complete(record),
+        record.listHash(),
+        Membership.FEATURE_LEVEL,
+        "n2:1");
+  }
+
+  /** Says the dialler's two words on a new stream. */
+  private Link dialsAs(StartPair start) {
+    Link link = new Link(false, false);
+    greeter.said(link, new GroupWord.Hello(GROUP, 1, startedAs(start)));
+    greeter.said(link, new GroupWord.Confirm(GROUP, 1, null));
+    return link;
+  }
+
+  private void isRefused(Link link, String why) {
+    assertThat(link.refused).singleElement().asString().contains(why);
+    assertThat(link.admitted).isEmpty();
+    assertThat(refusals).isEqualTo(link.refused);
+    refusals.clear();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4, 55", "5, 56"})
+  void aCopyIsRefusedWhicheverSideHasDialled(long counter, long nonce) {
+    assertThat(dialsAs(new StartPair(5, 55)).admitted).hasSize(1);
+    DirectoryState copy = startedAs(new StartPair(counter, nonce));
+
+    greeter.said(fromThem, new GroupWord.Hello(GROUP, 1, copy));
+    isRefused(fromThem, "restored copy");
+    greeter.opened(forEntries);
+    greeter.said(forEntries, new GroupWord.Answer(GROUP, forEntries.last().number(), copy, null));
+    isRefused(forEntries, "restored copy");
+  }
+
+  @Test
+  void aStartThatWasMetMeanwhileHasToBeConfirmedAtBothEnds() {
+    greeter.opened(forEntries);
+    answer(Founding.complete(record));
+    theyAreComplete();
+    dialsAs(new StartPair(2, 23));
+
+    greeter.said(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
+    greeter.said(fromThem, new GroupWord.Confirm(GROUP, 1, null));
+
+    assertThat(forEntries.last()).isInstanceOf(GroupWord.Hello.class);
+    assertThat(((GroupWord.Answer) fromThem.last()).remembered()).isEqualTo(new StartPair(2, 23));
+    assertThat(forEntries.admitted).isEmpty();
+    assertThat(fromThem.admitted).isEmpty();
+  }
+
+  @Test
+  void aWordOutOfTurnIsRefused() {
+    Link wrongEnd = new Link(true, true);
+    greeter.said(wrongEnd, new GroupWord.Hello(GROUP, 1, they(Founding.complete(record))));
+    isRefused(wrongEnd, "no word for that end");
+
+    greeter.opened(forEntries);
+    greeter.said(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
+    isRefused(forEntries, "before both sides are complete");
+
+    greeter.said(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.written(record))));
+    greeter.said(fromThem, new GroupWord.Confirm(GROUP, 1, null));
+    isRefused(fromThem, "before both sides are complete");
+  }
+
+  @Test
+  void aConfirmationOfAnAnswerFromBeforeTheFoundingIsRefused() throws Exception {
+    begin(false);
+    theyAreComplete();
+    Link control = new Link(true, false);
+    greeter.opened(control);
+    greeter.said(
+        control,
+        new GroupWord.Answer(
+            GROUP, control.last().number(), they(Founding.complete(record)), null));
+    greeter.act(founder.written());
+    assertThat(founder.isComplete()).isTrue();
+
+    greeter.said(fromThem, new GroupWord.Confirm(GROUP, 1, null));
+
+    isRefused(fromThem, "before both sides are complete");
   }
 }

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.storage.directory.Entries;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -44,6 +46,15 @@ class MailboxTest {
         .isTrue();
     mailbox.poll();
     assertThat(mailbox.offer(entries(batch))).isTrue();
+  }
+
+  @Test
+  void entriesThatJustFillTheBoundAreTaken() {
+    int half = (int) AdmissionTest.CONFIG.maxReceivedBytes() / 2 - Frame.HEADER_BYTES;
+    assertThat(mailbox.offer(entries(Entries.batch(1, 1, 1, half)))).isTrue();
+
+    assertThat(mailbox.offer(entries(Entries.batch(2, 1, 1, half + 1)))).isFalse();
+    assertThat(mailbox.offer(entries(Entries.batch(2, 1, 1, half)))).isTrue();
   }
 
   @Test

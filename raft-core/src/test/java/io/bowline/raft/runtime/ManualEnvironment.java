@@ -88,6 +88,10 @@ final class ManualEnvironment implements NodeEnvironment {
     }
   }
 
+  long untilNextTimer() {
+    return timers.first().deadline() - now;
+  }
+
   int timers() {
     return timers.size();
   }

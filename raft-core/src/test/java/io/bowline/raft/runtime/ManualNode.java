@@ -73,14 +73,19 @@ final class ManualNode {
 
   /** Opens the directory on that world's disk, or makes it; nothing runs yet. */
   ManualNode(ManualEnvironment world) throws StorageException {
+    this(world, Membership.of(Member.voter(Fixture.NODE, "n1:1")));
+  }
+
+  /** The same with others in its list, which never come. */
+  ManualNode(ManualEnvironment world, Membership list) throws StorageException {
     this.world = world;
     SegmentedStorage place = Fixture.on(world.disk, Fixture.SMALL);
-    Membership alone = Membership.of(Member.voter(Fixture.NODE, "n1:1"));
+
     RandomGenerator random = world.random("storage");
     RaftStorage storage =
         place.exists()
             ? place.resume(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, random)
-            : place.bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, alone, random);
+            : place.bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, list, random);
     CoreConfig core =
         new CoreConfig(
             Fixture.NODE,
@@ -154,19 +159,21 @@ final class ManualNode {
 
   /** Hands over a read with five seconds of time; no stage has run yet. */
   void offerRead() {
-    Query query =
-        new Query(0, world.nanoTime() + 5 * SECOND, null) {
-          @Override
-          protected Answer run(long lastApplied) {
-            return new Answer(() -> outcomes.add("read " + lastApplied), 0);
-          }
+    note(runtime.read(List.of(query()), false));
+  }
 
-          @Override
-          protected void refused(Refusal refusal) {
-            outcomes.add(refusal);
-          }
-        };
-    note(runtime.read(List.of(query), false));
+  Query query() {
+    return new Query(0, world.nanoTime() + 5 * SECOND, null) {
+      @Override
+      protected Answer run(long lastApplied) {
+        return new Answer(() -> outcomes.add("read " + lastApplied), 0);
+      }
+
+      @Override
+      protected void refused(Refusal refusal) {
+        outcomes.add(refusal);
+      }
+    };
   }
 
   private void note(@Nullable Refusal refusal) {

@@ -272,4 +272,44 @@ class NodeRuntimeTest {
     world.run();
     assertThat(node.told).endsWith("serving true");
   }
+
+  @Test
+  void aProposalOfTheLastTurnIsRefusedAndCountedOnce() {
+    node.offer(1);
+    node.runtime.loop().task(() -> node.runtime.halt("a test", null));
+    world.run();
+
+    assertThat(node.outcomes).singleElement().isInstanceOf(Refusal.Closed.class);
+    assertThat(node.metrics.values).containsEntry("bowline.proposals.refused.total", 1L);
+  }
+
+  @Test
+  void aNodeThatWaitsForItsFoundingWakesOnceAMinuteToSaySo() throws StorageException {
+    ManualNode waiting = new ManualNode(new ManualEnvironment(), Fixture.INITIAL);
+    waiting.runtime.start();
+    waiting.world.run();
+
+    for (int minute = 0; minute < 2; minute++) {
+      assertThat(waiting.world.untilNextTimer()).isEqualTo(60 * SECOND);
+      waiting.world.pass(60 * SECOND);
+    }
+    assertThat(waiting.metrics.values).containsEntry("bowline.founding.complete", 0L);
+    waiting.close();
+    assertThat(waiting.world.timers()).isZero();
+  }
+
+  /** Calls are taken from an instant before the raft stage is given its core. */
+  @Test
+  void aReadThatComesBeforeTheCoreIsRefusedAndHoldsNothing() throws StorageException {
+    ManualNode fresh = new ManualNode(new ManualEnvironment());
+    SharedParts shared = new SharedParts(fresh.setup);
+    NodeLoop loop = new NodeStages(fresh.runtime, fresh.setup, shared).loop;
+
+    assertThat(shared.mailbox.offer(new Mailbox.Queries(List.of(fresh.query())))).isNull();
+    loop.wake();
+    fresh.world.run();
+
+    assertThat(fresh.outcomes).containsExactly(new Refusal.NotLeader());
+    assertThat(shared.admission.pendingReads()).isZero();
+  }
 }

@@ -81,6 +81,18 @@ class SnapshotJobTest {
   }
 
   @Test
+  void theLogIsCompactedAsSoonAsThereAreTwo() {
+    kilobytesUntilTheNextOne();
+    world.pass(ManualEnvironment.SECOND);
+    assertThat(node.setup.storage().beginsBehind()).isZero();
+
+    node.propose(1);
+    node.snapshot();
+
+    assertThat(node.setup.storage().beginsBehind()).isPositive();
+  }
+
+  @Test
   void oneIsWrittenAtATime() {
     world.standing.add(Stage.STATE);
     node.runtime.snapshot(first -> {});

@@ -129,4 +129,24 @@ class SnapshotOutletTest {
       assertThat(asked(null, 0, 1)).isNotNull();
     }
   }
+
+  @Test
+  void aPeerGoesOnWithTheSnapshotThatItHasBegunThoughThereIsANewerOne() throws IOException {
+    Snapshots.publish(files, 5, 0, STATE_BYTES);
+    Snapshots.publish(files, 10, 0, STATE_BYTES);
+
+    Message.SnapshotChunk next = part(Snapshots.meta(5).id(), 4096, 1);
+
+    assertThat(next.last().index()).isEqualTo(5);
+    assertThat(next.offset()).isEqualTo(4096);
+  }
+
+  @Test
+  void aPeerThatHasTakenNothingYetIsSentTheNewestOne() throws IOException {
+    Snapshots.publish(files, 5, 0, 100);
+    part(null, 0, 1);
+    Snapshots.publish(files, 10, 0, 100);
+
+    assertThat(part(null, 0, 1).last().index()).isEqualTo(10);
+  }
 }

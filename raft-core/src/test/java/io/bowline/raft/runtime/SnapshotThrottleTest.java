@@ -10,7 +10,7 @@ class SnapshotThrottleTest {
   private static final long MILLI = 1_000_000L;
   private static final int MEBIBYTE = 1 << 20;
 
-  private long now = 7_000 * MILLI;
+  private long now = -7_000 * MILLI; // a monotonic clock begins anywhere
   private final SnapshotThrottle throttle =
       new SnapshotThrottle(
           new BentEnvironment(NodeEnvironment.real("test", Runnable::run, new CrashDisk())) {

@@ -2,6 +2,7 @@ package io.bowline.raft.runtime;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
@@ -9,18 +10,29 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Threads of a stage: who waits for whom. */
 class StageExecutorTest {
-  private final StageExecutor executor = new StageExecutor("stage", 4);
+  private final Semaphore threadsLeft = new Semaphore(1_000);
+  private final StageExecutor executor = new StageExecutor("stage", 4, this::start);
   private final CountDownLatch stuck = new CountDownLatch(1);
 
   @AfterEach
   void release() {
     stuck.countDown();
     executor.close();
+  }
+
+  private void start(Thread thread) {
+    if (!threadsLeft.tryAcquire()) {
+      throw new OutOfMemoryError("unable to create native thread");
+    }
+    thread.start();
   }
 
   private void waitForEver() {
@@ -120,5 +132,78 @@ class StageExecutorTest {
       assertThat(whoRuns().join()).isNotNull();
     }
     await().until(() -> executor.threads() == 0);
+  }
+
+  @Test
+  void withoutANewThreadATaskWaitsForAnOldOneOrIsRefusedWhereThereIsNone() {
+    threadsLeft.drainPermits();
+    CompletableFuture<String> ran = new CompletableFuture<>();
+    assertThatThrownBy(() -> executor.execute(() -> ran.complete("refused")))
+        .isInstanceOf(RejectedExecutionException.class);
+    assertThat(executor.engaged()).isZero();
+
+    threadsLeft.release();
+    executor.execute(this::waitForEver);
+    executor.execute(() -> ran.complete("waited"));
+    stuck.countDown();
+
+    assertThat(ran.orTimeout(20, SECONDS).join()).isEqualTo("waited");
+    assertThat(executor.threads()).isOne();
+  }
+
+  @Test
+  void withoutANewThreadASleeperIsWoken() {
+    Thread sleeper = sleepsWhileATaskWaits(this::waitForEver, () -> {}).get(0);
+    threadsLeft.drainPermits();
+
+    assertThat(whoRuns().join()).isSameAs(sleeper);
+  }
+
+  /** A parked thread may wake up without a reason. */
+  @Test
+  void aThreadThatWokeUpByItselfAndGotStuckIsNotTakenForASleeper() {
+    Semaphore holdsFirst = new Semaphore(0);
+    Semaphore holdsSecond = new Semaphore(0);
+    List<Thread> both =
+        sleepsWhileATaskWaits(
+            holdsSecond::acquireUninterruptibly, holdsFirst::acquireUninterruptibly);
+
+    LockSupport.unpark(both.get(0));
+    await().until(holdsFirst::hasQueuedThreads);
+    holdsSecond.release();
+    awaitAsleep(both.get(1));
+
+    assertThat(whoRuns().join()).isSameAs(both.get(1));
+    holdsFirst.release();
+  }
+
+  /** Two threads: the first sleeps, the second runs a task that has handed itself over again. */
+  private List<Thread> sleepsWhileATaskWaits(Runnable restOfFirstRun, Runnable secondRun) {
+    Thread first = whoRuns().join();
+    awaitAsleep(first);
+    Semaphore holdsFirst = new Semaphore(0);
+    executor.execute(holdsFirst::acquireUninterruptibly);
+    await().until(holdsFirst::hasQueuedThreads);
+    CompletableFuture<Thread> second = new CompletableFuture<>();
+    executor.execute(
+        new Runnable() {
+          @Override
+          public void run() {
+            if (Thread.currentThread().equals(first)) {
+              secondRun.run();
+              return;
+            }
+            holdsFirst.release();
+            awaitAsleep(first);
+            executor.execute(this); // wakes nobody
+            second.complete(Thread.currentThread());
+            restOfFirstRun.run();
+          }
+        });
+    return List.of(first, second.orTimeout(20, SECONDS).join());
+  }
+
+  private static void awaitAsleep(Thread worker) {
+    await().until(() -> worker.equals(LockSupport.getBlocker(worker)));
   }
 }

@@ -69,4 +69,24 @@ class TurnCostTest {
 
     assertThat(cost.of(1000)).isLessThan(100 * MILLI);
   }
+
+  @Test
+  void turnsOfOneSizeTellTheMeanOfAnEntry() {
+    for (int i = 0; i < 3; i++) {
+      cost.add(10, 30 * MILLI);
+    }
+
+    assertThat(cost.fits()).isEqualTo(16);
+    assertThat(Math.round(cost.of(100) / MILLI)).isEqualTo(300);
+  }
+
+  @Test
+  void turnsOfSeveralSizesTellBothParts() {
+    for (long count : new long[] {1, 20, 5, 12}) {
+      cost.add(count, (10 + 3 * count) * MILLI);
+    }
+
+    assertThat(cost.fits()).isEqualTo(13);
+    assertThat(Math.round(cost.of(100) / MILLI)).as("in eight turns").isEqualTo(380);
+  }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A turn answers a bounded share of the reads, so that the state machine has time to apply. */
 class WaitingReadsTest {
@@ -66,9 +67,11 @@ class WaitingReadsTest {
     assertThat(answered).isEqualTo(512 + 16);
   }
 
-  @Test
-  void admissionLearnsWhatAReadTakes() {
-    add(4, 10, 0);
+  /** Four fit into one turn, twenty do not. */
+  @ParameterizedTest
+  @ValueSource(ints = {4, 20})
+  void admissionLearnsWhatAReadTakes(int count) {
+    add(count, 10, 0);
 
     reads.answer(5);
 

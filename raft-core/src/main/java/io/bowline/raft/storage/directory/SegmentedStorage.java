@@ -152,9 +152,9 @@ public final class SegmentedStorage implements StorageProvider {
     }
   }
 
-  private static void closeQuietly(Closeable lock) {
+  private static void closeQuietly(Closeable open) {
     try {
-      lock.close();
+      open.close();
     } catch (IOException e) {
       // the reason why it is closed is on its way to the caller, and the process holds no more
     }
@@ -181,15 +181,21 @@ public final class SegmentedStorage implements StorageProvider {
     Map<Incarnation, StartPair> peers = Map.of();
     WholeFile.write(
         disk, directory.resolve(PeersFile.NAME), PeersFile.encode(identity.incarnation(), peers));
+    SnapshotFiles snapshots = snapshots();
     Poison poison = new Poison();
     SegmentedLog log = logFiles().begin(identity, random, poison);
-    disk.syncDirectory(
-        directory); // the names of ballot and peers, before the identity vouches for them
-    WholeFile.publish(disk, unfinished, directory.resolve(IdentityFile.NAME));
-    BallotFile ballot =
-        BallotFile.open(disk, directory, BallotFile.find(disk, directory, identity));
-    DirectoryRecords records = new DirectoryRecords(disk, directory, poison, identity, peers);
-    return open(lock, records, ballot, log, snapshots(), poison, RecoveryReport.FRESH);
+    try {
+      // the names of ballot and peers, before the identity vouches for them
+      disk.syncDirectory(directory);
+      WholeFile.publish(disk, unfinished, directory.resolve(IdentityFile.NAME));
+      BallotFile ballot =
+          BallotFile.open(disk, directory, BallotFile.find(disk, directory, identity));
+      DirectoryRecords records = new DirectoryRecords(disk, directory, poison, identity, peers);
+      return new OpenStorage(lock, records, ballot, log, snapshots, poison, RecoveryReport.FRESH);
+    } catch (IOException e) {
+      closeQuietly(log::close);
+      throw e;
+    }
   }
 
   /**

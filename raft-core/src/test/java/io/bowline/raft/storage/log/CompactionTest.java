@@ -289,4 +289,24 @@ class CompactionTest {
 
     assertThatThrownBy(() -> resume(disk, SMALL)).hasMessageContaining("a newer ballot was lost");
   }
+
+  /**
+   * durability D-i; all entries of the file can be read, so only the damage says to leave it out.
+   */
+  @Test
+  void aSpoiltFooterCostsNothingWhereASnapshotHoldsAllOfItsFile() throws Exception {
+    CrashDisk spoilt = new CrashDisk();
+    try (RaftStorage first = Fixture.bootstrap(spoilt)) {
+      Fixture.saveBallot(first, 3);
+      Fixture.append(first, Entries.batch(1, 3, 5, 10));
+      Fixture.idle(first);
+    }
+    Fixture.resume(spoilt).close(); // seals it behind header, entries and proof
+    Blocks.flip(spoilt, Fixture.segment(1), 3 * 512 + 30);
+    assertThatThrownBy(() -> Fixture.resume(spoilt)).hasMessageContaining("no footer");
+
+    Snapshots.publish(Snapshots.on(spoilt), 5, 0, 1);
+
+    assertThat(Fixture.resume(spoilt).log().before()).isEqualTo(new EntryId(5, 3));
+  }
 }

@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Names and numbers of files whose checksums are right: a faulty writer made them. Each is refused
@@ -191,5 +193,18 @@ class UntrustedNumbersTest {
         written(at(1, 1, 10), at(2, 1, 20), at(3, 1, 30), at(2, 2, 9)),
         "by an overwrite",
         Fixture.segment(1));
+  }
+
+  /** Bytes 64 and 80 of a slot: the vote position, and how far the log is whole (durability P1). */
+  @ParameterizedTest
+  @ValueSource(ints = {64, 80})
+  void aBallotOfALogUnderRepairAsksForANewerVersion(int at) throws Exception {
+    CrashDisk disk = oneEntry();
+    for (Path file : List.of(BALLOT, COPY)) {
+      put(disk, file, 0, at, 1, 508);
+      put(disk, file, 4096, at, 1, 508);
+    }
+
+    assertThatThrownBy(() -> resume(disk)).hasMessageContaining("its repair needs a newer version");
   }
 }

@@ -18,10 +18,15 @@ class ZerosTest {
 
   private final CrashDisk disk = new CrashDisk().inUnitsOf(4096);
   private long room = -1;
+
+  /** The background writes zeros up to there while the file system is asked. */
+  private long meanwhile;
+
   private final DiskFile file =
       new ForwardingDiskFile(disk.create(Path.of("/zeros"))) {
         @Override
-        public long roomToGrow() {
+        public long roomToGrow() throws IOException {
+          zeros.reach(meanwhile);
           return room;
         }
       };
@@ -105,5 +110,15 @@ class ZerosTest {
     zeros.reach(100 * KIB);
 
     assertThat(disk.written()).isEqualTo(4 * KIB);
+  }
+
+  @Test
+  void aLargeWriteNeedsNoReserveWhereTheBackgroundHasJustMadeItsRoom() throws IOException {
+    room = 0;
+    meanwhile = 100 * KIB;
+
+    zeros.reachForLarge(100 * KIB);
+
+    assertThat(zeros.reached()).isEqualTo(100 * KIB);
   }
 }

@@ -1,0 +1,181 @@
+package io.bowline.raft.storage.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Frame;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.directory.Entries;
+import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.SegmentedStorage;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What the log asks of its disk: bytes for one entry, and room ahead of the writer. */
+class LogCostsTest {
+  private static final int KIB = 1024;
+
+  private final CrashDisk files = new CrashDisk();
+  private final ArrayDeque<Runnable> background = new ArrayDeque<>();
+  private long bytesRead;
+  private int reads;
+  private long last;
+
+  private final Disk disk =
+      new ForwardingDisk(files) {
+        @Override
+        protected DiskFile wrap(DiskFile file) {
+          return new ForwardingDiskFile(file) {
+            @Override
+            public long roomToGrow() {
+              return 1L << 40;
+            }
+
+            @Override
+            public int read(ByteBuffer target, long position) throws IOException {
+              reads++;
+              bytesRead += target.remaining();
+              return super.read(target, position);
+            }
+          };
+        }
+      };
+
+  private final SegmentedStorage place =
+      new SegmentedStorage(
+          disk,
+          Fixture.DIRECTORY,
+          StorageOptions.defaults().withSegmentBytes(1024 * KIB),
+          background::add);
+  private RaftStorage storage =
+      Fixture.founded(
+          place.bootstrap(
+              Fixture.CLUSTER,
+              Fixture.GROUP,
+              Fixture.NODE,
+              Fixture.INITIAL,
+              new SplittableRandom(1)));
+
+  LogCostsTest() throws StorageException {
+    Fixture.saveBallot(storage, 1);
+  }
+
+  /** One block of exactly that size; the bytes that the writer itself has written for it. */
+  private long append(int kibibytes) {
+    long before = files.written();
+    Fixture.append(
+        storage,
+        Entries.batch(++last, 1, 1, kibibytes * KIB - Block.HEADER_BYTES - Frame.HEADER_BYTES));
+    return files.written() - before;
+  }
+
+  private void runBackground() {
+    while (!background.isEmpty()) {
+      background.remove().run();
+    }
+  }
+
+  private List<String> ready() {
+    return files.list(Fixture.LOG).stream()
+        .filter(name -> name.endsWith(NextSegment.READY))
+        .toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, false", "1, true", "100, false", "100, true"})
+  void oneEntryCostsOneShortReadHoweverLongItsBlockIs(int blocks, boolean restarted)
+      throws StorageException {
+    int half = 400 / blocks;
+    for (int first = 1; first <= 800; first += 2 * half) {
+      Fixture.append(
+          storage, Entries.batch(first, 1, half, KIB), Entries.batch(first + half, 1, half, KIB));
+    }
+    if (restarted) {
+      storage.close();
+      storage = place.resume(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, new SplittableRandom(2));
+    }
+
+    for (int index = 1; index <= 800; index += 47) {
+      reads = 0;
+      bytesRead = 0;
+      assertThat(Entries.texts(storage.read(index, 1))).containsExactly(index + "@1:1024");
+      assertThat(reads).isOne();
+      assertThat(bytesRead).isLessThan(3L * LogIndex.ANCHOR_BYTES);
+    }
+  }
+
+  @Test
+  void forSmallGroupsTheBackgroundMakesAllRoomInFewTasks() {
+    int tasks = 0;
+    for (int i = 0; i < 600; i++) {
+      assertThat(append(4)).as("with a footer and a header at most").isLessThanOrEqualTo(5 * KIB);
+      tasks += background.size();
+      runBackground();
+      assertThat(ready()).as("from the middle of a segment on").hasSize(i % 255 < 127 ? 0 : 1);
+    }
+
+    assertThat(tasks).isBetween(8, 16);
+    assertThat(files.content(Fixture.segment(2))).hasSize(1024 * KIB);
+  }
+
+  @Test
+  void aBackgroundThatIsLateIsAskedOnce() {
+    for (int i = 0; i < 100; i++) {
+      append(4);
+    }
+
+    assertThat(background).hasSize(1);
+  }
+
+  @Test
+  void largeGroupsAreWrittenOnceAndSmallOnesGetTheirZerosBack() {
+    for (int i = 0; i < 10; i++) {
+      append(100);
+      runBackground();
+    }
+    long before = files.written();
+    for (int i = 0; i < 21; i++) {
+      append(100);
+      runBackground();
+    }
+    assertThat(files.written() - before).isLessThan(2_300 * KIB);
+
+    for (int i = 0; i < 50; i++) {
+      append(1);
+    }
+
+    assertThat(background).hasSize(1);
+  }
+
+  @Test
+  void aFewCompactedFilesAreKeptToBeWrittenAgainUntilTheEnd() {
+    for (int i = 0; i < 8; i++) {
+      append(1_000);
+    }
+    assertThat(storage.logBytes()).isEqualTo(8 * (1_000 * KIB + 512));
+
+    storage.compact(6);
+    runBackground();
+    assertThat(storage.beginsBehind()).isEqualTo(6);
+    assertThat(storage.logBytes()).isEqualTo(2 * (1_000 * KIB + 512));
+    assertThat(ready()).hasSize(4);
+    append(1_000);
+    assertThat(ready()).hasSize(3);
+
+    storage.close();
+    runBackground();
+    assertThat(ready()).isEmpty();
+  }
+}
