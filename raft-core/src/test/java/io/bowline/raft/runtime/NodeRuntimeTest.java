@@ -312,4 +312,18 @@ class NodeRuntimeTest {
     assertThat(fresh.outcomes).containsExactly(new Refusal.NotLeader());
     assertThat(shared.admission.pendingReads()).isZero();
   }
+
+  @Test
+  void outcomesAreToldOnTheCallbackStageAndNowhereElse() {
+    world.standing.add(Stage.CALLBACK);
+    node.propose(1);
+    node.offerRead();
+    world.run();
+    assertThat(node.outcomes).isEmpty();
+
+    world.standing.clear();
+    world.run();
+
+    assertThat(node.outcomes).containsExactly("committed 2", "read 2");
+  }
 }

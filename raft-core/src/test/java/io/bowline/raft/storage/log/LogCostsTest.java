@@ -117,6 +117,18 @@ class LogCostsTest {
   }
 
   @Test
+  void entriesWithRestsBetweenThemAreReadAtOnce() throws StorageException {
+    for (int i = 0; i < 20; i++) {
+      append(1);
+      Fixture.idle(storage);
+    }
+    reads = 0;
+
+    assertThat(storage.read(1, 100 * KIB).count()).isEqualTo(20);
+    assertThat(reads).isOne();
+  }
+
+  @Test
   void forSmallGroupsTheBackgroundMakesAllRoomInFewTasks() {
     int tasks = 0;
     for (int i = 0; i < 600; i++) {

@@ -89,4 +89,11 @@ class MutantsCommandTest {
     assertThat(results.err()).contains("name another file");
     assertThat(results.exit()).isEqualTo(2);
   }
+
+  @Test
+  void packagesWithinAPackageAreMutatedToo() throws IOException {
+    List<Mutant> all = MutantSample.all(root(), List.of(temp.resolve("raft-core/src/main/java")));
+
+    assertThat(all).isNotEmpty().allMatch(mutant -> mutant.folder().equals("model"));
+  }
 }

@@ -1,0 +1,66 @@
+package io.bowline.raft.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.directory.Fixture;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The start of a member is written once before it counts; those of strangers cost no write. */
+class StartMemoryTest {
+  private static final Incarnation MEMBER = Fixture.OTHER.incarnation();
+
+  private final RaftStorage storage = Fixture.bootstrap(new CrashDisk());
+  private final ArrayDeque<Runnable> background = new ArrayDeque<>();
+  private final List<Object> heard = new ArrayList<>();
+  private final StartMemory memory =
+      new StartMemory(storage, background::add, Runnable::run, MEMBER::equals, heard::add);
+
+  StartMemoryTest() throws StorageException {}
+
+  private void meets(Incarnation directory, long start) {
+    memory.remember(directory, new StartPair(start, 0), () -> heard.add(start));
+  }
+
+  @Test
+  void aStartThatIsOvertakenOnItsWayToTheDiskNeverCounts() {
+    meets(MEMBER, 1);
+    meets(MEMBER, 2);
+    assertThat(heard).isEmpty();
+
+    background.removeLast().run();
+    background.removeLast().run();
+    meets(MEMBER, 2);
+
+    assertThat(heard).containsExactly(2L, 2L);
+    assertThat(background).isEmpty();
+  }
+
+  @Test
+  void aStartThatCannotBeWrittenIsAFailure() {
+    meets(MEMBER, 1);
+    storage.close();
+
+    background.remove().run();
+
+    assertThat(heard).singleElement().isInstanceOf(StorageException.class);
+  }
+
+  @Test
+  void ofManyStrangersTheOldestIsForgotten() {
+    for (int i = 0; i <= 64; i++) {
+      meets(new Incarnation(0, i), 5);
+    }
+
+    assertThat(heard).hasSize(65);
+    assertThat(memory.of(new Incarnation(0, 0))).isNull();
+    assertThat(memory.isStale(new Incarnation(0, 1), new StartPair(4, 0))).isTrue();
+  }
+}

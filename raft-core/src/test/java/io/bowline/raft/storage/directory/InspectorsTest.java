@@ -1,0 +1,71 @@
+package io.bowline.raft.storage.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.snapshot.SnapshotInspector;
+import io.bowline.raft.storage.snapshot.Snapshots;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Looks into the files of a stopped node say what its next start will find. */
+class InspectorsTest {
+  @TempDir Path directory;
+
+  @BeforeEach
+  void write() throws StorageException {
+    SegmentedStorage place =
+        new SegmentedStorage(new FileDisk(), directory, Fixture.SMALL, Runnable::run);
+    try (RaftStorage storage =
+        Fixture.founded(
+            place.bootstrap(
+                Fixture.CLUSTER,
+                Fixture.GROUP,
+                Fixture.NODE,
+                Fixture.INITIAL,
+                new SplittableRandom(1)))) {
+      Fixture.saveBallot(storage, 3);
+      Snapshots.publish(Objects.requireNonNull(storage.snapshots()), 5, 0, 10);
+      storage.beginBehind(Snapshots.meta(5), failure -> assertThat(failure).isNull());
+      Fixture.append(storage, Entries.batch(6, 3, 2, 10));
+      Fixture.append(storage, 7, Entries.batch(8, 3, 1, 10));
+    }
+  }
+
+  @Test
+  void aLogBehindASnapshot() throws IOException {
+    LogInspector inspector = new LogInspector(directory);
+    LogInspector.Log log = inspector.read();
+
+    assertThat(inspector.commitIndex()).isEqualTo(7);
+    assertThat(log.firstIndex()).isEqualTo(6);
+    assertThat(log.lastIndex()).isEqualTo(8);
+    assertThat(Entries.texts(log.read(7, 1_000))).containsExactly("7@3:10", "8@3:10");
+    assertThat(log.read(5, 1_000).isEmpty()).isTrue();
+    log.close();
+    assertThatThrownBy(() -> log.read(7, 1)).hasMessageContaining("closed");
+  }
+
+  @Test
+  void damageBehindTheBeginningOfASnapshotIsFoundByWhoVerifies() throws IOException {
+    Path file = directory.resolve(Fixture.DIRECTORY.relativize(Snapshots.file(5)));
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[4096 + 65] ^= 1;
+    Files.write(file, bytes);
+
+    assertThat(SnapshotInspector.look(directory, false))
+        .containsExactly(
+            new SnapshotInspector.Found(new EntryId(5, 3), bytes.length, Snapshots.meta(5), null));
+    assertThat(SnapshotInspector.look(directory, true).get(0).damage()).contains("byte 4096");
+  }
+}
