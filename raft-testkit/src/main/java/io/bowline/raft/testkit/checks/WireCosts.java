@@ -136,7 +136,7 @@ public final class WireCosts implements SimulatedNetwork.Observer {
         early[to][peer] = 0;
       }
     } else if (message instanceof Message.AppendReply reply) {
-      answered(streams[to][from], reply);
+      answered(streams[to][from], reply, heartbeats(to, PATIENCE));
     }
   }
 
@@ -157,7 +157,7 @@ public final class WireCosts implements SimulatedNetwork.Observer {
 
   // Entries.
 
-  private void answered(@Nullable Stream stream, Message.AppendReply reply) {
+  private void answered(@Nullable Stream stream, Message.AppendReply reply, long patience) {
     if (stream == null
         || reply.term() != stream.term
         || reply.replication() != stream.replication) {
@@ -168,7 +168,9 @@ public final class WireCosts implements SimulatedNetwork.Observer {
       stream.returns += 2; // at once, and when what it sends then is answered
       return;
     }
-    if (stream.probing && reply.matchIndex() < stream.sent) {
+    // An overdue answer may wait for its turn while the leader probes anew, with more entries.
+    boolean isOverdue = simulation.now() - stream.sentAt >= patience;
+    if (stream.probing && (reply.matchIndex() < stream.sent || isOverdue)) {
       stream.returns++; // a snapshot's answer, or news of a disk that has room again
     }
     stream.probing = false;

@@ -126,6 +126,17 @@ class WireCostsTest {
   }
 
   @Test
+  void anOverdueAnswerToAProbeMayBeHeardBehindTheNextProbe() {
+    sends(3, EntryBatch.EMPTY);
+    simulation.run(HEARTBEAT.multipliedBy(3));
+    answers(true, 2);
+    sendsOne(3); // the first probe counts as lost
+    sendsOne(3); // its answer has its turn
+
+    assertSeen("SENT_ONCE", () -> sendsOne(3));
+  }
+
+  @Test
   void aWindowThatDoesNotMoveIsLost() {
     sendsOne(1);
     answers(true, 1);
