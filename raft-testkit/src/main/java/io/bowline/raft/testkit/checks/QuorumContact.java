@@ -20,6 +20,9 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
   /** When each node was answered by each other one last. */
   private final long[][] heard;
 
+  /** The same of answers to heartbeats alone. */
+  private final long[][] confirmed;
+
   private final long[] term;
   private final long[] leadsSince;
 
@@ -28,6 +31,7 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
     this.protocol = protocol;
     int nodes = settings.length;
     this.heard = new long[nodes][nodes];
+    this.confirmed = new long[nodes][nodes];
     this.term = new long[nodes];
     this.leadsSince = new long[nodes];
     this.patience = new long[nodes];
@@ -42,6 +46,21 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
     if (message instanceof Message.HeartbeatReply || message instanceof Message.AppendReply) {
       heard[to][from] = simulation.now();
     }
+    if (message instanceof Message.HeartbeatReply) {
+      confirmed[to][from] = simulation.now();
+    }
+  }
+
+  /**
+   * That node has answered a read of that time: a quorum must have answered it since (thesis §6.4).
+   */
+  public void read(int slot, long askedAt) {
+    if (confirmed.length > 1 && ofQuorum(confirmed[slot]) < askedAt) {
+      throw protocol.fail(
+          "READ_CONFIRMED",
+          slot,
+          "answers a read of " + askedAt / 1e9 + " s, no quorum has answered a heartbeat since");
+    }
   }
 
   @Override
@@ -53,7 +72,7 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
       term[from] = message.term();
       leadsSince[from] = simulation.now();
     }
-    long alone = simulation.now() - Math.max(leadsSince[from], quorumHeard(from));
+    long alone = simulation.now() - Math.max(leadsSince[from], ofQuorum(heard[from]));
     boolean knows = protocol.promises().ranSince(from, simulation.now() - patience[from]);
     if (alone > patience[from] && knows) {
       throw protocol.fail(
@@ -64,8 +83,8 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
   }
 
   /** When it had last heard so many others that they are a quorum with itself. */
-  private long quorumHeard(int slot) {
-    long[] times = heard[slot].clone();
+  private static long ofQuorum(long[] ofEach) {
+    long[] times = ofEach.clone();
     Arrays.sort(times);
     return times[times.length - times.length / 2];
   }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** An application in one run: what all nodes and clients share of it, and what is known of it. */
 public final class Service<C, R> {
@@ -23,6 +24,8 @@ public final class Service<C, R> {
   private final GhostLog<C, R> ghost;
   private final History<C, R> history;
   private final Map<Integer, Replica<C, R>> replicas = new TreeMap<>();
+
+  private @Nullable QuorumContact contact;
 
   /** The service of that group. */
   public Service(Simulation simulation, Served<C, R> application, GroupId group) {
@@ -91,6 +94,18 @@ public final class Service<C, R> {
     Model<?, Request<C>, R> model = application.model();
     if (model != null) {
       ClientHistory.check(this, model);
+    }
+  }
+
+  /** For the group whose messages are looked at. */
+  public void readsAreConfirmedBy(QuorumContact seen) {
+    contact = seen;
+  }
+
+  /** The node in that slot has answered a read that it was asked at that time. */
+  public void read(int slot, long askedAt) {
+    if (contact != null) {
+      contact.read(slot, askedAt);
     }
   }
 }

@@ -81,7 +81,9 @@ public final class Cluster {
     network.observe(protocol);
     network.observe(new WindowChecks(simulation, bounds));
     network.observe(new WireCosts(simulation, bounds));
-    network.observe(new QuorumContact(simulation, protocol, bounds));
+    QuorumContact contact = new QuorumContact(simulation, protocol, bounds);
+    network.observe(contact);
+    service.readsAreConfirmedBy(contact);
     calm.holdToServing();
     if (SentBuffers.isOnIn(simulation)) {
       network.observe(new SentBuffers(simulation));

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class Embedder<C, R> {
   private final Simulation simulation;
+  private final Service<C, R> service;
   private final History<C, R> history;
   private final SerialCodec<C> commands;
   private final int slot;
@@ -38,6 +39,7 @@ final class Embedder<C, R> {
       RaftNode<C, R> node,
       Prng random,
       ForeignCode foreign) {
+    this.service = service;
     this.foreign = foreign;
     this.simulation = service.simulation();
     this.history = service.history();
@@ -113,12 +115,16 @@ final class Embedder<C, R> {
       return;
     }
     history.sent(call);
+    long askedAt = simulation.now();
     asks = true;
     CompletableFuture<?> unused =
         future.whenComplete(
             (outcome, thrown) -> {
               if (!life.isDead()) {
                 history.returned(call, outcome, thrown);
+                if (call.isQuery() && outcome instanceof Outcome.Committed) {
+                  service.read(slot, askedAt);
+                }
                 if (!asks) { // refused at once it is called by who asks, on his own thread
                   foreign.called(Seam.CALLBACK);
                 }

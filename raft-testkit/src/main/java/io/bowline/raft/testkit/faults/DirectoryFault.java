@@ -39,7 +39,7 @@ public sealed interface DirectoryFault extends Fault {
    *
    * @param starts between the copy and its return
    * @param running whether the process runs while it is copied: then it holds what a process sees,
-   *     and otherwise what the disk has
+   *     and otherwise what the disk has, and it is started until its counter is the highest
    */
   record CopyDirectory(NodeId node, int starts, boolean running) implements DirectoryFault {
     private static final long STEP_NANOS = 150_000_000;
@@ -83,6 +83,11 @@ public sealed interface DirectoryFault extends Fault {
         cluster.simulation().marks().hit(FaultMark.COPY_RETURNED);
         copy.into(cluster, slot);
         machine.hasAnOldCopy();
+        // identity 12: started often enough where nobody hears it, a copy has the higher counter
+        for (int unheard = running ? 0 : machine.lives() - before; unheard > 0; unheard--) {
+          cluster.restart(slot);
+          cluster.crash(slot);
+        }
       }
       cluster.restart(slot);
     }

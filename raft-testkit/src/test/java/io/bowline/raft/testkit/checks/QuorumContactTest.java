@@ -59,4 +59,16 @@ class QuorumContactTest {
 
     assertThatCode(() -> lead(11, 1, 0)).doesNotThrowAnyException();
   }
+
+  @Test
+  void aReadNeedsAQuorumsAnswersSinceItWasAsked() {
+    lead(3, 1, 4);
+    long askedAt = group.simulation.now() + 1;
+    lead(1, 1, 1);
+    assertSeen("READ_CONFIRMED", () -> contact.read(0, askedAt));
+
+    contact.received(2, 0, false, new Message.HeartbeatReply(Names.id(2), 1, 1, 1));
+
+    assertThatCode(() -> contact.read(0, askedAt)).doesNotThrowAnyException();
+  }
 }
