@@ -6,7 +6,10 @@ import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
+import io.bowline.raft.testkit.disk.SimulatedFile;
 import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.simulation.Names;
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -96,7 +99,20 @@ final class SnapshotChecks {
       throw protocol.fail(
           "SUFFIX_STAYS", slot, "drops " + log + " for a snapshot of " + last + ", which it holds");
     }
+    requireDurable();
     marks.hit(SnapshotMark.SNAPSHOT_INSTALLED);
     return upTo(last);
+  }
+
+  /** durability F7: a power cut takes nothing of a snapshot that has its name. */
+  private void requireDurable() {
+    Path directory = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
+    for (String name : disk.list(directory)) {
+      SimulatedFile file = disk.named(directory.resolve(name));
+      if (name.endsWith(".snapshot") && file != null && !file.isOnDisk(0, file.size())) {
+        throw protocol.fail(
+            "SNAPSHOT_IS_DURABLE", slot, "drops its log, and " + name + " is not on its disk");
+      }
+    }
   }
 }

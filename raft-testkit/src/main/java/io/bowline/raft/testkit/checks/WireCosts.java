@@ -51,6 +51,9 @@ public final class WireCosts implements SimulatedNetwork.Observer {
 
     /** So often it may go back because of refusals. */
     private int returns;
+
+    /** So often in a row its window was lost, with no answer and no failed send between. */
+    private int losses;
   }
 
   /** No clock is so much too fast. */
@@ -164,6 +167,7 @@ public final class WireCosts implements SimulatedNetwork.Observer {
       return;
     }
     stream.answers++;
+    stream.losses = 0;
     if (!reply.matched()) {
       stream.returns += 2; // at once, and when what it sends then is answered
       return;
@@ -191,6 +195,7 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     boolean isNew = begins(from, to, append.term(), append.replication());
     Stream stream = streams[from][to];
     if (!isNew) {
+      requireGrowingPause(from, to, stream, append);
       requireReason(from, to, stream, append);
     }
     long now = simulation.now();
@@ -233,6 +238,7 @@ public final class WireCosts implements SimulatedNetwork.Observer {
         && stream != null
         && !isLate(stream, append.term(), append.replication())) {
       stream.window.removeLast();
+      stream.losses = 0;
       stream.sent = stream.sentBefore;
       stream.sentAt = stream.sentBeforeAt;
     }
@@ -244,6 +250,16 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     Stream stream = streams[to][from];
     if (stream != null) {
       stream.returns += 2;
+    }
+  }
+
+  /** durability D-e: a peer that takes nothing is sent the same entries more and more seldom. */
+  private void requireGrowingPause(int from, int to, Stream stream, Message.AppendEntries append) {
+    long pause = simulation.now() - stream.sentAt;
+    boolean isRepeated = !append.entries().isEmpty() && append.prev().index() < stream.sent;
+    stream.losses = isRepeated && pause >= heartbeats(from, PATIENCE) ? stream.losses + 1 : 0;
+    if (stream.losses >= 3 && pause < heartbeats(from, 2 * PATIENCE)) {
+      throw fail("PAUSES_GROW", from, to, "repeats as soon as the first time: " + append);
     }
   }
 

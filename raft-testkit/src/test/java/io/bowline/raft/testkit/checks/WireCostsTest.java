@@ -137,6 +137,19 @@ class WireCostsTest {
   }
 
   @Test
+  void entriesThatNobodyTakesGoAgainAfterGrowingPauses() {
+    for (int heartbeats : new int[] {3, 6, 12, 4}) {
+      sendsOne(1);
+      simulation.run(HEARTBEAT.multipliedBy(heartbeats));
+    }
+    assertSeen("PAUSES_GROW", () -> sendsOne(1));
+
+    answers(false, 0);
+
+    sendsOne(1);
+  }
+
+  @Test
   void aWindowThatDoesNotMoveIsLost() {
     sendsOne(1);
     answers(true, 1);
