@@ -121,7 +121,7 @@ final class ChaosCluster implements AutoCloseable {
     return Duration.ofNanos(System.nanoTime() - begin);
   }
 
-  private boolean follows(int node) {
+  boolean follows(int node) {
     int leader = nodes.leader().orElse(node);
     Optional<Report> its = nodes.report(node);
     Optional<Report> leaders = nodes.report(leader);

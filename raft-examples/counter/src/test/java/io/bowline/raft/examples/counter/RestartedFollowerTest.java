@@ -1,6 +1,7 @@
 package io.bowline.raft.examples.counter;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +48,13 @@ class RestartedFollowerTest {
         int leader = cluster.awaitLeader();
         int restarted = leader == follower ? cluster.followerBut(third) : follower;
         long begin = System.nanoTime();
-        restart(cluster, restarted, 0);
+        cluster.nodes.process(restarted).kill();
+        cluster.nodes.start(restarted);
+        // a leader that has lost its quorum steps down, and then either of the two may win
+        await()
+            .atMost(ChaosCluster.PATIENCE)
+            .pollInterval(Duration.ofMillis(20))
+            .until(() -> cluster.follows(restarted) || cluster.follows(leader));
         Duration without = Duration.ofNanos(System.nanoTime() - begin);
         long moved = cluster.term(cluster.awaitLeader()) - term;
         rounds.add(without.toMillis() + " ms " + moved);
