@@ -204,4 +204,13 @@ class ActorTest {
     assertThat(taker.taken).containsExactly("a");
     assertThat(executor).isEmpty();
   }
+
+  @Test
+  void oneThatWillHaveATurnIsNotStillThoughNothingWaits() {
+    taker.wake();
+    assertThat(taker.isStill()).isFalse();
+
+    executor.remove().run();
+    assertThat(taker.isStill()).isTrue();
+  }
 }

@@ -27,6 +27,7 @@ class DiskWriterTest {
   private final ArrayDeque<Completion> open = new ArrayDeque<>();
   private @Nullable Error storageThrows;
   private boolean completesAtOnce;
+  private RaftStorage.RoomListener room = lack -> {};
 
   private final DiskWriter writer =
       new DiskWriter(
@@ -58,6 +59,9 @@ class DiskWriterTest {
                 return 0L; // a figure
               }
               calls.add(method.getName());
+              if (method.getName().equals("onRoom")) {
+                room = (RaftStorage.RoomListener) arguments[0];
+              }
               if (storageThrows != null) {
                 throw storageThrows;
               }
@@ -215,5 +219,21 @@ class DiskWriterTest {
 
     assertThat(heard).contains("closed");
     assertThat(writer.isStill()).isTrue();
+  }
+
+  @Test
+  void roomIsSoughtAgainAndAgainUntilThereIsSome() {
+    room.room(new IOException("full"));
+    for (int tries = 1; tries <= 2; tries++) {
+      assertThat(timers).hasSize(1);
+      timers.remove(0).run();
+      runAll();
+      assertThat(calls).filteredOn("seekRoom"::equals).hasSize(tries);
+    }
+
+    room.room(null);
+    timers.remove(0).run();
+    runAll();
+    assertThat(timers).isEmpty();
   }
 }

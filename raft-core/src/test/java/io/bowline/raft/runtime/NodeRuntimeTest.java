@@ -10,6 +10,7 @@ import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.NodeEnvironment.Stage;
 import io.bowline.raft.storage.directory.Fixture;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -325,5 +326,17 @@ class NodeRuntimeTest {
     world.run();
 
     assertThat(node.outcomes).containsExactly("committed 2", "read 2");
+  }
+
+  @Test
+  void theLastStatusOfALeaderWhoseWriteFailedSaysThatItLeadsNoMore() throws StorageException {
+    ManualNode failing = ManualNode.leading(new ManualEnvironment());
+    failing.world.files.failForce(1);
+    failing.propose(1);
+
+    List<NodeRole> roles = new ArrayList<>();
+    failing.runtime.status(status -> roles.add(status.role()));
+    failing.world.run();
+    assertThat(roles).containsExactly(NodeRole.FOLLOWER);
   }
 }

@@ -4,15 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Frame;
+import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotOutcome.NotTaken;
 import io.bowline.raft.model.SnapshotOutcome.Reason;
 import io.bowline.raft.model.SnapshotOutcome.Taken;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.storage.RaftStorage;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -230,5 +233,18 @@ class SnapshotJobTest {
 
     assertThat(again.runtime.haltedBecause()).contains("no snapshot is whole");
     assertThat(again.runtime.lastApplied()).isZero();
+  }
+
+  @Test
+  void aSnapshotKeepsTheReplicatedTimeOfItsLastEntry() throws StorageException {
+    world.pass(ManualEnvironment.SECOND);
+    node.propose(1);
+    node.snapshot();
+
+    RaftStorage storage = node.setup.storage();
+    SnapshotMeta newest = Objects.requireNonNull(storage.snapshots()).newest();
+    assertThat(Objects.requireNonNull(newest).replicatedTime())
+        .isPositive()
+        .isEqualTo(storage.read(2, 1).lastTime());
   }
 }

@@ -149,4 +149,16 @@ class SnapshotOutletTest {
 
     assertThat(part(null, 0, 1).last().index()).isEqualTo(10);
   }
+
+  @Test
+  void aTransferThatHasEndedByItselfForgivesTheOnesThatWereGivenUp() throws IOException {
+    Snapshots.publish(files, 5, 0, 100);
+    for (int round = 0; round < 2; round++) {
+      part(null, 0, 1);
+      assertThat(outlet.letGo(5)).isEqualTo(PEER.id());
+      now += 10_000_000_000L;
+      assertThat(asked(null, 0, 1)).isNotNull();
+      now += SnapshotOutlet.LATELY_NANOS;
+    }
+  }
 }

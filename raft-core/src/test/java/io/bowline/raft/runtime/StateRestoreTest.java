@@ -26,6 +26,7 @@ class StateRestoreTest {
 
   private final CrashDisk files = new CrashDisk();
   private final CountingDisk disk = new CountingDisk(files);
+  private SnapshotBoard board = new SnapshotBoard(new ManualEnvironment(), new Quiet());
   private int pauses;
   private int pausesUntilDescriptors = Integer.MAX_VALUE;
   private byte[] restored = {};
@@ -62,6 +63,20 @@ class StateRestoreTest {
     assertThat(snapshots.newest()).isEqualTo(Snapshots.meta(LAST.index()));
   }
 
+  @Test
+  void aWholeFileThatCannotBeOpenedAgainIsNoWorkUnderWay() throws Exception {
+    SnapshotFiles snapshots = Snapshots.on(disk);
+    snapshots.verify(LAST, Snapshots.FREE);
+    disk.limitTo(0);
+    assertThatThrownBy(() -> restore(snapshots).restore(0)).hasMessageContaining("no descriptors");
+    assertThat(board.underWay()).isEmpty();
+
+    disk.limitTo(10);
+    files.delete(Snapshots.file(LAST.index()));
+    assertThat(restore(snapshots).restore(0)).isNull();
+    assertThat(snapshots.kept()).isEmpty();
+  }
+
   private StateRestore restore(SnapshotFiles snapshots) {
     NodeEnvironment environment =
         new BentEnvironment(NodeEnvironment.real("test", Runnable::run, disk)) {
@@ -72,6 +87,7 @@ class StateRestoreTest {
             }
           }
         };
+    board = new SnapshotBoard(environment, new Quiet());
     return new StateRestore(
         snapshots,
         new Applier.Snapshots() {
@@ -87,7 +103,7 @@ class StateRestoreTest {
         },
         environment,
         new SnapshotThrottle(environment, 1 << 30),
-        new SnapshotBoard(environment, new Quiet()),
+        board,
         SnapshotCompression.NONE);
   }
 

@@ -8,6 +8,7 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
@@ -17,8 +18,10 @@ import io.bowline.raft.storage.directory.SegmentedStorage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -189,5 +192,34 @@ class LogCostsTest {
     storage.close();
     runBackground();
     assertThat(ready()).isEmpty();
+  }
+
+  @Test
+  void aGroupThatIsLargerThanTheBufferIsWrittenInWholeUnits() throws StorageException {
+    List<Long> ends = new ArrayList<>();
+    Disk paged =
+        new ForwardingDisk(new CrashDisk().inUnitsOf(4 * KIB)) {
+          @Override
+          protected DiskFile wrap(DiskFile file) {
+            return new ForwardingDiskFile(file) {
+              @Override
+              public void write(ByteBuffer source, long position) throws IOException {
+                ends.add(position + source.remaining());
+                super.write(source, position);
+              }
+            };
+          }
+        };
+    RaftStorage log = Fixture.bootstrap(paged);
+    Fixture.saveBallot(log, 1);
+    ends.clear();
+
+    Fixture.append(
+        log,
+        IntStream.rangeClosed(1, 3_000)
+            .mapToObj(again -> Entries.batch(1, 1, 1, 10))
+            .toArray(EntryBatch[]::new));
+
+    assertThat(ends).isNotEmpty().allMatch(end -> end % (4 * KIB) == 0);
   }
 }

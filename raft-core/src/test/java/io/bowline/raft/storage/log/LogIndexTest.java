@@ -8,6 +8,8 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The parts of files that are read are those that hold what is asked for, and few others. */
@@ -76,5 +78,30 @@ class LogIndexTest {
     assertThat(index.find(4, 100_000)[0].last()).isEqualTo(4);
     assertThat(index.find(0, 1)).isEmpty();
     assertThat(index.find(11, 1)).isEmpty();
+  }
+
+  @Test
+  void onlyABlockThatIsLongerThanAnAnchorsReachCostsWorkForEachFrame() {
+    List<Integer> walked = new ArrayList<>();
+    for (int bytes : List.of(100, LogIndex.ANCHOR_BYTES, LogIndex.ANCHOR_BYTES + 1)) {
+      Block block =
+          new Block(
+              Block.Kind.APPEND,
+              1,
+              512,
+              1,
+              0,
+              0,
+              EntryId.ZERO,
+              1,
+              new EntryId(2, 1),
+              2,
+              bytes,
+              0,
+              0);
+      index.add(one, block, visitor -> walked.add(bytes));
+    }
+
+    assertThat(walked).containsExactly(LogIndex.ANCHOR_BYTES + 1);
   }
 }

@@ -4,6 +4,7 @@ import static io.bowline.raft.storage.snapshot.Snapshots.FREE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.disk.CountingDisk;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
@@ -195,5 +196,18 @@ class SnapshotIntakeTest {
     assertThat(next.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
 
     Snapshots.requireWhole(files(after.afterPowerCut(false)), LAST, 50_000, STATE);
+  }
+
+  @Test
+  void aWriteThatFailsLeavesNoFileOpenAndTheRestComesLater() throws IOException {
+    CountingDisk counted = new CountingDisk(disk);
+    SnapshotFiles intake = Snapshots.on(counted);
+    long at = sendFrom(intake, 0, 1);
+    disk.limitTo(disk.used());
+
+    assertThatThrownBy(() -> intake.store(chunk(at), FREE)).hasMessageContaining("cannot be kept");
+    assertThat(counted.open()).isZero();
+    disk.limitTo(Long.MAX_VALUE);
+    assertThat(sendFrom(intake, at, 100)).isEqualTo(sent.bytes());
   }
 }
