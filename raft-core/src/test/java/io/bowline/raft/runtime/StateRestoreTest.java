@@ -26,7 +26,7 @@ class StateRestoreTest {
 
   private final CrashDisk files = new CrashDisk();
   private final CountingDisk disk = new CountingDisk(files);
-  private SnapshotBoard board = new SnapshotBoard(new ManualEnvironment(), new Quiet());
+  private final SnapshotBoard board = new SnapshotBoard(new ManualEnvironment(), new Quiet());
   private int pauses;
   private int pausesUntilDescriptors = Integer.MAX_VALUE;
   private byte[] restored = {};
@@ -87,7 +87,6 @@ class StateRestoreTest {
             }
           }
         };
-    board = new SnapshotBoard(environment, new Quiet());
     return new StateRestore(
         snapshots,
         new Applier.Snapshots() {
