@@ -77,6 +77,7 @@ final class ClientRequests<C, R> {
     if (pinned == null || pinned.equals(here)) {
       greetings.tell(greet.group(), here);
       replies.add(new ClientReply.Founded(greet.id(), here));
+      node.runtime().news().follow(greetings, replies);
     } else {
       greetings.forget(greet.group());
       refuse(greet.id(), new Refusal.OtherFounding(pinned, here));

@@ -149,7 +149,7 @@ final class Conversation {
     for (ClientReply reply : replies) {
       Call call = link.inFlight.remove(reply.id());
       if (call == null) {
-        noteExpired(reply);
+        unasked(reply);
         continue;
       }
       if (call == closing) {
@@ -209,6 +209,7 @@ final class Conversation {
     boolean stranger = refusal instanceof Refusal.NotServed && pinned.founding() == null;
     if (link.greeted) {
       pinned.welcomed(link.address);
+      route.greeted(link);
     } else if (refusal instanceof Refusal.OtherFounding || stranger) {
       trouble = link.address + " answered " + refusal;
       pinned.turnedAway(link.address, Objects.requireNonNull(refusal));
@@ -235,9 +236,11 @@ final class Conversation {
     pinned.forgive(); // what is asked later tries them all again
   }
 
-  /** The answer comes too late for its call; that a session is gone stays true. */
-  private void noteExpired(ClientReply reply) {
-    if (session != null
+  /** News; or an answer too late for its call: that a session is gone stays true. */
+  private void unasked(ClientReply reply) {
+    if (reply instanceof ClientReply.Members news && pinned.meet(news.founding()) == null) {
+      route.learn(news);
+    } else if (session != null
         && reply instanceof ClientReply.Refused refused
         && refused.refusal() instanceof Refusal.SessionExpired gone
         && gone.session() == session.id()) {

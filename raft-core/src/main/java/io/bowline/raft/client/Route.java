@@ -1,5 +1,6 @@
 package io.bowline.raft.client;
 
+import io.bowline.raft.model.ClientReply;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 final class Route {
   /** So many redirects in a row for each known address, then each costs a pause. */
   private static final int FREE_REDIRECTS = 2;
+
+  /** For so many attempt time-outs a leader is looked for among the members: an election. */
+  private static final int PATIENT_ATTEMPTS = 3;
 
   private final ClientLimits limits;
   private final ClientTransport transport;
@@ -41,7 +45,11 @@ final class Route {
     this.transport = transport;
     this.loop = loop;
     this.counters = counters;
-    this.leaders = new LeaderCache(limits.addresses(), random.nextInt(limits.addresses().size()));
+    this.leaders =
+        new LeaderCache(
+            limits.addresses(),
+            random.nextInt(limits.addresses().size()),
+            PATIENT_ATTEMPTS * limits.attemptTimeoutNanos());
     this.retries = new RetryPolicy(random, limits.backOffNanos(), limits.maxBackOffNanos());
     this.now = nowNanos;
     this.pauseUntilNanos = nowNanos;
@@ -91,6 +99,15 @@ final class Route {
     link.writable = link.open && !link.closed;
   }
 
+  /** Its node is one of the group. */
+  void greeted(Link link) {
+    leaders.answered(link.address);
+  }
+
+  void learn(ClientReply.Members news) {
+    leaders.members(news.index(), news.addresses());
+  }
+
   /** An answer that only a leader gives. */
   void succeeded(Link link) {
     link.probing = false;
@@ -123,7 +140,7 @@ final class Route {
       return;
     }
     counters.redirects.incrementAndGet();
-    if (++redirectsInARow > FREE_REDIRECTS * limits.addresses().size()) {
+    if (++redirectsInARow > FREE_REDIRECTS * leaders.addresses().size()) {
       pause(); // they point at each other
     }
   }

@@ -1,5 +1,6 @@
 package io.bowline.raft.model;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The answer of a node to a {@link ClientRequest}. */
@@ -9,6 +10,23 @@ public sealed interface ClientReply {
 
   /** To a {@link ClientRequest.Greet}: the group here is of this founding. */
   record Founded(long id, FoundingId founding) implements ClientReply {}
+
+  /**
+   * Unasked, on a connection that has greeted: where the members of that founding listen, by the
+   * committed membership of that index.
+   */
+  record Members(FoundingId founding, long index, List<String> addresses) implements ClientReply {
+    /** Copies the addresses. */
+    public Members {
+      addresses = List.copyOf(addresses);
+    }
+
+    /** 0: it answers no question. */
+    @Override
+    public long id() {
+      return 0;
+    }
+  }
 
   /** Done at that index; for a new session the index is its id. */
   record Done(long id, long index, Payload reply) implements ClientReply {}

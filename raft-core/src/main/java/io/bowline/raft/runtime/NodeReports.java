@@ -79,6 +79,12 @@ final class NodeReports {
     events.roleChanged(change.role(), change.term(), change.leader());
   }
 
+  /** Raft stage: the leader may have moved, or be named only now. */
+  void leaderIsAt(@Nullable String address) {
+    LeaderView before = view;
+    view = new LeaderView(before.role(), before.term(), before.leader(), address);
+  }
+
   /** Raft stage: another membership is in force. */
   void membershipChanged(long index, Membership membership) {
     List<String> members =

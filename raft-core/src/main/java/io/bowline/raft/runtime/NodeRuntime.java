@@ -112,6 +112,11 @@ public final class NodeRuntime {
     return members;
   }
 
+  /** Where clients hear of the members. */
+  public ClientNews news() {
+    return shared.news;
+  }
+
   /** Raft stage: another membership is in force, and may name who waits to be added. */
   void greetNewMembers() {
     greeting.membershipChanged();
@@ -144,6 +149,7 @@ public final class NodeRuntime {
         new RaftCore(
             setup.core(), storage.ballot(), storage.log(), record, committed, world.random("core"));
     shared.peers.tell(core.status().effective());
+    shared.news.inForce(FoundingId.of(record), core.status().membershipIndex(), membership());
     setup.events().membershipChanged(membership());
     founded = true;
     stages.apply.begin();

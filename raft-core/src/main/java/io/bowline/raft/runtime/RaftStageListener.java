@@ -1,5 +1,7 @@
 package io.bowline.raft.runtime;
 
+import static java.util.Objects.requireNonNull;
+
 import io.bowline.raft.core.Effect;
 import io.bowline.raft.disk.StorageException;
 import java.io.IOException;
@@ -30,6 +32,8 @@ final class RaftStageListener implements LoopListener {
     peers.tell(change.membership());
     reports.membershipChanged(change.index(), change.membership());
     node.greetNewMembers();
+    reports.leaderIsAt(peers.of(reports.view().leader()));
+    node.news().inForce(requireNonNull(node.foundingId()), change.index(), change.membership());
   }
 
   @Override
@@ -53,6 +57,7 @@ final class RaftStageListener implements LoopListener {
   @Override
   public void turned(long nowNanos, long applicable) {
     node.health().look(nowNanos, applicable);
+    node.news().committed(applicable);
   }
 
   /** durability D-e: only a restart opens the log again. */

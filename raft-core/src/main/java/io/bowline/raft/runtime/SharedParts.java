@@ -20,6 +20,7 @@ final class SharedParts {
   final Mailbox mailbox;
   final PeerAddresses peers;
   final NodeReports reports;
+  final ClientNews news;
   final PendingProposals pending = new PendingProposals();
   final PendingReads reads = new PendingReads();
 
@@ -43,6 +44,7 @@ final class SharedParts {
     this.mailbox = new Mailbox(config, admission, tail::undurableBytes);
     this.peers = new PeerAddresses(group, self, transport, foreign, initial, setup.hints());
     this.reports = new NodeReports(group, self, transport, foreign, setup.events(), metrics);
+    this.news = new ClientNews(group, foreign);
     this.outcomes = new Outcomes(admission);
     this.snapshotPace = new SnapshotThrottle(world, config.snapshotBytesPerSecond());
     this.snapshots = new SnapshotBoard(world, setup.events());

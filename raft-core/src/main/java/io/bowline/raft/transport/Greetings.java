@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 public final class Greetings {
   private final Map<GroupId, FoundingId> told = new ConcurrentHashMap<>();
 
+  private final Map<GroupId, Runnable> atEnd = new ConcurrentHashMap<>();
+  private volatile boolean ended;
+
   /** Of a new connection: nothing was told yet. */
   public Greetings() {}
 
@@ -24,6 +27,20 @@ public final class Greetings {
   /** It asked for another one. */
   public void forget(GroupId group) {
     told.remove(group);
+  }
+
+  /** What the host does for that group when the connection has ended, in place of an earlier. */
+  public void atEnd(GroupId group, Runnable forget) {
+    atEnd.put(group, forget);
+    if (ended) {
+      forget.run();
+    }
+  }
+
+  /** The transport calls this when the connection is gone; until then the host keeps it. */
+  public void end() {
+    ended = true;
+    atEnd.values().forEach(Runnable::run);
   }
 
   /** What it was told last; {@code null} if it has not asked, or was refused. */

@@ -32,10 +32,16 @@ public interface TransportHandler {
 
   /** The client's connection, as a place for answers; safe from any thread, never blocks. */
   interface ReplySink {
-    /** Answers some requests; those of a connection that is gone go nowhere. */
+    /**
+     * Answers some requests, or tells {@link ClientReply.Members} unasked; what is for a connection
+     * that is gone goes nowhere.
+     */
     void reply(List<ClientReply> replies);
 
-    /** What the host keeps for this connection, made with it: the same one each time. */
+    /**
+     * What the host keeps for this connection, made with it: the same one each time. The transport
+     * {@link Greetings#end ends} it with the connection.
+     */
     Greetings greetings();
   }
 }

@@ -164,7 +164,11 @@ final class ClientService extends ServerCall.Listener<byte[]>
   @Override
   public void reply(List<ClientReply> replies) {
     outbox.add(withinLimit(replies));
-    resume(replies.size());
+    int answers = 0;
+    for (ClientReply reply : replies) {
+      answers += reply instanceof ClientReply.Members ? 0 : 1;
+    }
+    resume(answers);
   }
 
   /** What the client could not take would end its stream; it was done all the same. */
@@ -217,11 +221,13 @@ final class ClientService extends ServerCall.Listener<byte[]>
 
   @Override
   public void onCancel() {
+    greetings.end();
     outbox.close();
   }
 
   @Override
   public void onComplete() {
+    greetings.end();
     outbox.close();
   }
 }

@@ -6,12 +6,14 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import io.bowline.raft.grpc.proto.ClientRefused;
+import io.bowline.raft.grpc.proto.MemberAddresses;
 import io.bowline.raft.grpc.proto.OtherFounding;
 import io.bowline.raft.grpc.proto.Overloaded;
 import io.bowline.raft.grpc.proto.ReplyBatch;
 import io.bowline.raft.grpc.proto.ServerHello;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
@@ -41,6 +43,7 @@ final class ReplyCodec {
   private static final int REFUSED = io.bowline.raft.grpc.proto.ClientReply.REFUSED_FIELD_NUMBER;
 
   private static final int FOUNDED = io.bowline.raft.grpc.proto.ClientReply.FOUNDED_FIELD_NUMBER;
+  private static final int MEMBERS = io.bowline.raft.grpc.proto.ClientReply.MEMBERS_FIELD_NUMBER;
 
   /** The replies of one message. */
   record Received(@Nullable ServerHello hello, List<ClientReply> replies) {}
@@ -84,7 +87,24 @@ final class ReplyCodec {
     if (reply instanceof ClientReply.Founded founded) {
       return id + CodedOutputStream.computeMessageSize(FOUNDED, founding(founded.founding()));
     }
+    if (reply instanceof ClientReply.Members members) {
+      return id + CodedOutputStream.computeMessageSize(MEMBERS, members(members));
+    }
     throw new AssertionError("no form for " + reply);
+  }
+
+  private static MemberAddresses members(ClientReply.Members news) {
+    return MemberAddresses.newBuilder()
+        .setFounding(founding(news.founding()))
+        .setIndex(news.index())
+        .addAllAddresses(news.addresses())
+        .build();
+  }
+
+  private static ClientReply members(MemberAddresses in) throws IOException {
+    Bounds.atMost("addresses of members", in.getAddressesCount(), Membership.MAX_MEMBERS);
+    return new ClientReply.Members(
+        founding(in.getFounding()), Bounds.number("index", in.getIndex()), in.getAddressesList());
   }
 
   static io.bowline.raft.grpc.proto.FoundingId founding(FoundingId id) {
@@ -109,6 +129,8 @@ final class ReplyCodec {
       out.writeMessage(REFUSED, refused(refused));
     } else if (reply instanceof ClientReply.Founded founded) {
       out.writeMessage(FOUNDED, founding(founded.founding()));
+    } else if (reply instanceof ClientReply.Members members) {
+      out.writeMessage(MEMBERS, members(members));
     }
   }
 
@@ -187,6 +209,7 @@ final class ReplyCodec {
     Payload done = null;
     String unknown = "an answer of a kind that this version does not know";
     ClientRefused refused = null;
+    MemberAddresses members = null;
     io.bowline.raft.grpc.proto.FoundingId founded = null;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (WireFormat.getTagFieldNumber(tag)) {
@@ -197,12 +220,16 @@ final class ReplyCodec {
         case FOUNDED ->
             founded = io.bowline.raft.grpc.proto.FoundingId.parseFrom(in.readByteArray());
         case REFUSED -> refused = ClientRefused.parseFrom(in.readByteArray());
+        case MEMBERS -> members = MemberAddresses.parseFrom(in.readByteArray());
         default -> in.skipField(tag);
       }
     }
     in.popLimit(limit);
     if (done != null) {
       return new ClientReply.Done(id, index, done);
+    }
+    if (members != null) {
+      return members(members);
     }
     if (founded != null) {
       return new ClientReply.Founded(id, founding(founded));

@@ -10,6 +10,7 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
@@ -72,6 +73,37 @@ class AddedNodeTest {
         .replies(Codec.int64())
         .config(RaftConfig.builder().electionTimeout(Duration.ofMillis(500)).build())
         .directory(directory.resolve(host.node().value()));
+  }
+
+  /** It asks nothing while the group changes, and the only node that it was given goes. */
+  @Test
+  void anIdleClientHearsOfIt() throws Exception {
+    RaftHost first = host("n1");
+    RaftNode<String, Long> leader =
+        group(first, new Counter())
+            .bootstrap(Membership.of(Member.voter(first.node(), first.address())));
+    RaftHost second = host("n2");
+    RaftNode<String, Long> next = group(second, new Counter()).join();
+    try (GrpcClientTransport transport = GrpcClientTransport.create();
+        RaftClient<String, Long> client =
+            RaftClient.builder()
+                .group(GroupId.of("g"))
+                .commands(Codec.utf8())
+                .replies(Codec.int64())
+                .addresses(List.of(first.address()))
+                .transport(transport)
+                .open()) {
+      assertThat(client.submitAndWait("x")).isInstanceOf(Outcome.Committed.class);
+
+      assertThat(leader.admin().replace(first.node(), second.node(), second.address()))
+          .succeedsWithin(Duration.ofSeconds(30));
+      await().until(next::isLeader);
+      first.close();
+
+      assertThat(client.submitAndWait("y"))
+          .isInstanceOfSatisfying(
+              Outcome.Committed.class, done -> assertThat(done.reply()).isEqualTo(2L));
+    }
   }
 
   @Test

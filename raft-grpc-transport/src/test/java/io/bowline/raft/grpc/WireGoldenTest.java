@@ -137,6 +137,7 @@ class WireGoldenTest {
             Stream.of(
                 new ClientReply.Done(1, 301, Payload.of(new byte[] {9})),
                 new ClientReply.Founded(4, FOUNDING),
+                new ClientReply.Members(FOUNDING, 17, List.of("10.0.0.1:4000", "n2:4000")),
                 new ClientReply.Unknown(2, "the leader changed")),
             refusals.map(r -> new ClientReply.Refused(3, r, N1, "10.0.0.1:4000")))
         .toList();

@@ -252,6 +252,7 @@ final class SimulatedClientTransport implements ClientTransport {
         open = false;
         network.broken(this);
         sessions.closed(this);
+        greetings.end();
         listener.closed(reason);
       }
     }

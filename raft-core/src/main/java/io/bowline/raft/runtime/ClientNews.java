@@ -1,0 +1,87 @@
+package io.bowline.raft.runtime;
+
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.transport.Greetings;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells each connected client where the members are: when it greets, and unasked when that changes,
+ * so that no call pays for it and a client that is idle hears it too. Only what is committed is
+ * told: an index orders two lists only if neither can be overwritten.
+ */
+public final class ClientNews {
+  private final GroupId group;
+  private final Foreign foreign;
+
+  /** Raft stage: not known to be committed yet, oldest first. */
+  private final ArrayDeque<ClientReply.Members> coming = new ArrayDeque<>();
+
+  /** The connections that have greeted and not ended; it guards itself and {@code told}. */
+  private final Map<Greetings, ReplyBuffer> audience = new LinkedHashMap<>();
+
+  private ClientReply.@Nullable Members told;
+
+  ClientNews(GroupId group, Foreign foreign) {
+    this.group = group;
+    this.foreign = foreign;
+  }
+
+  /** That connection has greeted, and hears until it ends; the caller flushes. Any thread. */
+  public void follow(Greetings connection, ReplyBuffer replies) {
+    Map<Greetings, ReplyBuffer> all = audience; // a connection may outlive this node: not `this`
+    synchronized (all) {
+      all.put(connection, replies);
+      if (told != null) {
+        replies.add(told);
+      }
+    }
+    connection.atEnd(
+        group,
+        () -> {
+          synchronized (all) {
+            all.remove(connection);
+          }
+        });
+  }
+
+  /** Raft stage: in force since it was appended, or since what followed it was truncated. */
+  void inForce(FoundingId founding, long index, Membership membership) {
+    coming.removeIf(gone -> gone.index() >= index);
+    List<String> addresses = membership.members().stream().map(Member::address).distinct().toList();
+    coming.add(new ClientReply.Members(founding, index, addresses));
+  }
+
+  /** Raft stage, at the end of a turn: all up to there is committed. */
+  void committed(long index) {
+    ClientReply.Members newest = null;
+    while (!coming.isEmpty() && coming.getFirst().index() <= index) {
+      newest = coming.removeFirst();
+    }
+    if (newest != null) {
+      tell(newest);
+    }
+  }
+
+  private void tell(ClientReply.Members news) {
+    List<ReplyBuffer> hearers;
+    synchronized (audience) {
+      if (told != null && told.addresses().equals(news.addresses())) {
+        return;
+      }
+      told = news;
+      hearers = List.copyOf(audience.values());
+    }
+    for (ReplyBuffer replies : hearers) {
+      replies.add(news);
+      foreign.call("a client's connection", replies::flush);
+    }
+  }
+}
