@@ -6,18 +6,19 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
- * The list of initial members as the embedder gives it at a start, beside the one that the
- * directory was made with. Addresses may differ, and tell where else to dial; the members of the
- * group may not.
+ * The list of members as the embedder gives it at a start. Once the group is founded it tells where
+ * else to dial and changes nothing: a start script is older than the group's last change.
  */
 record GivenList(GroupId group, NodeId self, Membership list) {
   private static final GuardedLog LOG = GuardedLog.of(GroupBuilder.class); // its caller gave it
 
-  /** Refuses another group's list; says if this node is not where the others look for it. */
-  void compare(Identity stored) throws RaftException {
-    if (list.listHash() != stored.list().listHash()) {
+  /** A founding that has begun with one list does not go on with another (identity 9). */
+  void requireSameWhileFounding(Identity stored) throws RaftException {
+    if (!stored.founding().isComplete() && list.listHash() != stored.list().listHash()) {
       throw new RaftException(
           "the directory of group '"
               + group
@@ -27,7 +28,6 @@ record GivenList(GroupId group, NodeId self, Membership list) {
               + text(list)
               + ": give it the list it was made with, or call resume()");
     }
-    warnIfElsewhere(stored);
   }
 
   private static String text(Membership list) {
@@ -37,12 +37,50 @@ record GivenList(GroupId group, NodeId self, Membership list) {
   }
 
   /**
+   * Says in the log where it differs from the membership in force.
+   *
+   * @param founded if not, that is only what the directory was made with
+   */
+  void sayDifferences(Membership inForce, boolean founded) {
+    warnIfElsewhere(inForce);
+    List<String> differences = founded ? differences(inForce) : List.of();
+    if (!differences.isEmpty()) {
+      LOG.warn(
+          null,
+          "the list that "
+              + self
+              + " is opened with is not its stored membership: "
+              + String.join("; ", differences)
+              + ". It only tells where else to dial; RaftAdmin changes the membership",
+          "group",
+          group);
+    }
+  }
+
+  private List<String> differences(Membership inForce) {
+    List<String> differences = new ArrayList<>();
+    for (Member given : list.members()) {
+      Member stored = inForce.member(given.id());
+      if (stored == null) {
+        differences.add(given.id() + " is no member");
+      } else if (!stored.address().equals(given.address()) && !given.id().equals(self)) {
+        differences.add(given.id() + " is at " + stored.address() + ", not " + given.address());
+      }
+    }
+    inForce.members().stream()
+        .map(Member::id)
+        .distinct()
+        .filter(id -> list.member(id) == null)
+        .forEach(id -> differences.add(id + " is a member too"));
+    return differences;
+  }
+
+  /**
    * Others dial where the stored membership says, unless they are given this list too: a node that
    * is elsewhere reaches them, and gets no entries.
    */
-  private void warnIfElsewhere(Identity stored) {
-    Membership record = stored.founding().record();
-    Member there = (record == null ? stored.list() : record).member(self);
+  private void warnIfElsewhere(Membership inForce) {
+    Member there = inForce.member(self);
     Member here = list.member(self);
     if (there != null && here != null && !there.address().equals(here.address())) {
       LOG.warn(
@@ -52,7 +90,7 @@ record GivenList(GroupId group, NodeId self, Membership list) {
               + here.address()
               + ", its stored address is "
               + there.address()
-              + ": others look for it there, unless they are opened with this list too",
+              + ": others look for it there, until it is moved or they are opened with this list too",
           "group",
           group);
     }

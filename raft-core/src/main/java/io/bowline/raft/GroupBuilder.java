@@ -1,7 +1,6 @@
 package io.bowline.raft;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
@@ -15,7 +14,6 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.SegmentedStorage;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -28,8 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param <R> a reply
  */
 public final class GroupBuilder<C, R> {
-  private static final GuardedLog LOG = GuardedLog.of(GroupBuilder.class);
-
   private final RaftHost host;
   private final GroupId group;
   private final StateMachine<C, R> stateMachine;
@@ -171,17 +167,31 @@ public final class GroupBuilder<C, R> {
   public RaftNode<C, R> resume() throws RaftException {
     check(null);
     host.requireOpen();
-    return resume(null);
+    return resume(null, false);
   }
 
-  private RaftNode<C, R> resume(@Nullable Membership given) throws RaftException {
+  /**
+   * As {@link #resume()}. A member that does not answer at its stored address is also tried where
+   * the hints say. They change nothing, and the log says where they differ from the membership.
+   *
+   * @param hints ids and addresses, of any members
+   * @return the node, running
+   * @throws RaftException as {@link #resume()}
+   */
+  public RaftNode<C, R> resume(Membership hints) throws RaftException {
+    check(null);
+    host.requireOpen();
+    return resume(Objects.requireNonNull(hints, "hints"), false);
+  }
+
+  private RaftNode<C, R> resume(@Nullable Membership given, boolean founds) throws RaftException {
     NodeWorld world = world();
     StorageProvider place = place(world);
     return open(
         world,
         () -> place.resume(host.cluster(), group, host.node(), random("epoch")),
         given,
-        given != null);
+        founds);
   }
 
   /**
@@ -191,8 +201,8 @@ public final class GroupBuilder<C, R> {
    * #resume}. A single member first listens for two election timeouts whether its group has moved
    * elsewhere (identity 10).
    *
-   * @param initial all initial members, this one among them; where their addresses are not those of
-   *     the group's membership, members that do not answer are tried there as well
+   * @param initial all initial members, this one among them; once the group is founded, hints as
+   *     for {@link #resume(Membership)}
    * @return the node, running
    * @throws io.bowline.raft.model.ConfigException naming every problem at once
    * @throws RaftException as {@link #bootstrap} and {@link #resume}
@@ -202,7 +212,7 @@ public final class GroupBuilder<C, R> {
     host.requireOpen();
     try {
       if (place(world()).exists()) {
-        return resume(initial);
+        return resume(initial, true);
       }
     } catch (StorageException e) {
       throw RaftException.of(e);
@@ -307,9 +317,10 @@ public final class GroupBuilder<C, R> {
     }
     RaftNode<C, R> node = null;
     try {
-      requireRestorable(opened);
-      if (given != null) {
-        new GivenList(group, host.node(), given).compare(opened.identity());
+      Restorable.require(group, stateMachine, opened);
+      GivenList list = given == null ? null : new GivenList(group, host.node(), given);
+      if (list != null && listensFirst) {
+        list.requireSameWhileFounding(opened.identity());
       }
       node = wire(world, opened, given, listensFirst);
       String refusal = host.add(node);
@@ -318,6 +329,9 @@ public final class GroupBuilder<C, R> {
         throw new RaftException(refusal);
       }
       node.runtime().start();
+      if (list != null) {
+        list.sayDifferences(node.runtime().membership(), node.runtime().foundingId() != null);
+      }
       return node;
     } catch (RuntimeException | Error e) { // nothing that was opened is left behind
       if (node != null) {
@@ -329,31 +343,6 @@ public final class GroupBuilder<C, R> {
         opened.close();
       }
     }
-  }
-
-  /** A machine that begins with nothing would go on behind entries that it has never seen. */
-  private void requireRestorable(RaftStorage opened) throws RaftException {
-    if (stateMachine instanceof Snapshottable) {
-      return;
-    }
-    SnapshotFiles files = opened.snapshots();
-    long index = opened.log().before().index();
-    if (index > 0 || (files != null && !files.kept().isEmpty())) {
-      throw new RaftException(
-          "group '"
-              + group
-              + "' has snapshots, and its log begins behind index "
-              + index
-              + ": "
-              + stateMachine.getClass().getName()
-              + " must implement "
-              + Snapshottable.class.getName()
-              + " to be restored from them");
-    }
-    LOG.info(
-        "the state machine takes no snapshots (it is not Snapshottable): its log will not end",
-        "group",
-        group);
   }
 
   private RaftNode<C, R> wire(

@@ -30,6 +30,10 @@ final class PeerLink {
   private List<String> addresses;
 
   private int at;
+
+  /** No attempt went to that address yet: the end of an earlier one says nothing of it. */
+  private boolean untried;
+
   private String toldAddress = "";
   private long dialledNanos;
   private @Nullable Long openedNanos;
@@ -82,9 +86,13 @@ final class PeerLink {
       }
       DialAttempt current = attempt;
       int known = current == null ? -1 : now.indexOf(current.address());
+      if (known > 0 && openedNanos == null && !now.get(0).equals(addresses.get(0))) {
+        known = -1; // it has moved, and has not answered where it is looked for
+      }
       misled = known < 0 ? current : null;
       addresses = now;
       at = Math.max(known, 0);
+      untried = known < 0;
     }
     backoff.reset();
     if (misled != null) {
@@ -103,6 +111,7 @@ final class PeerLink {
           return;
         }
         pausing = false;
+        untried = false;
         openedNanos = null;
         dialledNanos = System.nanoTime();
         next = new DialAttempt(context, this, kind, addresses.get(at));
@@ -196,7 +205,7 @@ final class PeerLink {
       if (closed) {
         return;
       }
-      if (openedNanos == null) {
+      if (openedNanos == null && !untried) {
         at = (at + 1) % addresses.size();
       }
       pausing = true;

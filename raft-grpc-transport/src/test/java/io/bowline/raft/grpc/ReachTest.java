@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.net.InetAddresses;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
@@ -12,11 +13,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -205,6 +209,30 @@ class ReachTest {
       await().atMost(Duration.ofSeconds(1)).until(() -> n1.send(n2, vote(n1)));
     }
     assertThat(threads("bowline-names")).as("at most one for each name").isBetween(1L, 2L);
+  }
+
+  /** An attempt into the void takes 2 s, and the old address would have its turn first. */
+  @Test
+  void aNewFirstAddressIsDialledNextWhileAnAttemptAtTheOldOneHangs() throws IOException {
+    TestHost n1 = start("n1");
+    TestHost n2 = start("n2");
+    CountDownLatch answered = new CountDownLatch(1);
+    open.add(answered::countDown);
+    Set<String> asked = ConcurrentHashMap.newKeySet();
+    Addresses.system =
+        name -> {
+          asked.add(name);
+          Uninterruptibles.awaitUninterruptibly(answered);
+          throw new UnknownHostException(name);
+        };
+    dial(n1, n2, "old.example:1");
+    await().until(() -> asked.contains("old.example"));
+
+    dial(n1, n2, n2.transport.address(), "hint.example:1", "old.example:1");
+
+    await().until(() -> n1.send(n2, vote(n1)));
+    assertThat(asked).containsExactly("old.example");
+    assertThat(warnings.of("peer gone", "no hello within")).isEmpty();
   }
 
   private static long threads(String name) {
