@@ -1,6 +1,7 @@
 package io.bowline.raft.disk;
 
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,16 @@ final class DiskError {
   /** EMFILE, ENFILE. */
   static boolean isNoDescriptors(IOException error) {
     return says(error, "too many open files");
+  }
+
+  /** EACCES, EROFS. */
+  static boolean isForbidden(IOException error) {
+    for (Throwable at = error; at != null; at = at.getCause()) {
+      if (at instanceof AccessDeniedException) {
+        return true;
+      }
+    }
+    return says(error, "permission denied") || says(error, "read-only file system");
   }
 
   private static boolean says(@Nullable Throwable error, String words) {

@@ -54,6 +54,11 @@ public final class StorageException extends IOException {
     return DiskError.waits(error);
   }
 
+  /** Whether this process may not open a file: that says nothing of what the file holds. */
+  public static boolean isForbidden(IOException error) {
+    return DiskError.isForbidden(error);
+  }
+
   /** The error, in words of ours where those of the system do not say what to do. */
   public static IOException inWords(String what, IOException error) {
     return DiskError.isNoDescriptors(error) ? of(what, error) : error;

@@ -148,7 +148,9 @@ public class Founder {
   public List<Act> named(DirectoryState theirs) {
     List<Act> acts = new ArrayList<>();
     Membership record = theirs.founding().record();
-    if (!isComplete() && theirs.founding().isComplete() && record != null && !namesMe(record)) {
+    boolean isMine =
+        theirs.founding().isComplete() && !state.founding().excludes(theirs.founding());
+    if (!isComplete() && isMine && record != null && !namesMe(record)) {
       joinedBy = theirs.founding();
       decide(acts);
     }
@@ -215,11 +217,11 @@ public class Founder {
     connected.said(link, theirs);
     noteTwins(acts);
     Membership record = theirs.founding().record();
+    if (state.founding().excludes(theirs.founding())) {
+      acts.add(new Act.Refuse(link, Reasons.anotherFounding(self, state, link.peer(), theirs)));
+      return false;
+    }
     if (isComplete()) {
-      Membership mine = state.founding().record();
-      if (theirs.founding().isComplete() && !Records.same(record, mine)) {
-        acts.add(new Act.Refuse(link, Reasons.anotherFounding(self, state, link.peer(), theirs)));
-      }
       return false;
     }
     if (!isJoining() && theirs.founding().isComplete() && record != null && !namesMe(record)) {

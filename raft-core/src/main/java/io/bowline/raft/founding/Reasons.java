@@ -14,7 +14,7 @@ final class Reasons {
 
   private Reasons() {}
 
-  /** identity 7, between two complete directories. */
+  /** identity 7, between two directories that are complete, or were so before they were renewed. */
   static String anotherFounding(
       NodeId self, DirectoryState mine, NodeId peer, DirectoryState theirs) {
     return self

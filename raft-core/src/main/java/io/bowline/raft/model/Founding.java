@@ -1,11 +1,13 @@
 package io.bowline.raft.model;
 
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one directory in the founding of its group (identity 1).
  *
- * @param record the initial membership with all incarnations; {@code null} while fresh or joining
+ * @param record the initial membership with all incarnations; {@code null} while fresh. A directory
+ *     that joins has one only if it brings a log: that of the founding which the log is of
  */
 public record Founding(State state, @Nullable Membership record) {
   /** A directory that has written no record. */
@@ -28,7 +30,7 @@ public record Founding(State state, @Nullable Membership record) {
 
   /** A directory that has written a record has it, and no other one. */
   public Founding {
-    if ((state == State.FRESH || state == State.JOINING) != (record == null)) {
+    if (state != State.JOINING && (state == State.FRESH) != (record == null)) {
       throw new IllegalArgumentException(state + " with record " + record);
     }
   }
@@ -41,6 +43,21 @@ public record Founding(State state, @Nullable Membership record) {
   /** A directory that is complete under that record. */
   public static Founding complete(Membership record) {
     return new Founding(State.COMPLETE, record);
+  }
+
+  /** A directory that waits to be added with a log of that founding, and enters no other one. */
+  public static Founding rejoining(Membership record) {
+    return new Founding(State.JOINING, record);
+  }
+
+  /** Whether a log may be here: it is complete, or was so under an earlier incarnation. */
+  public boolean mayHaveLog() {
+    return record != null && state != State.WRITTEN;
+  }
+
+  /** Whether both are bound to a founding, and not to the same one: they never mix (identity 7). */
+  public boolean excludes(Founding other) {
+    return mayHaveLog() && other.mayHaveLog() && !Objects.equals(record, other.record);
   }
 
   /** Whether it is complete. */

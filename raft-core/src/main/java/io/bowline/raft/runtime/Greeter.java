@@ -215,7 +215,8 @@ final class Greeter {
   }
 
   private void noteJoining(Talk talk, DirectoryState theirs) {
-    if (founder.isComplete() && !theirs.founding().isComplete()) {
+    boolean isOfAnother = theirs.founding().excludes(founder.state().founding());
+    if (founder.isComplete() && !theirs.founding().isComplete() && !isOfAnother) {
       listener.joins(talk.link.peer(), theirs);
     }
   }

@@ -3,7 +3,9 @@ package io.bowline.raft.storage;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
@@ -21,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param list the membership as it was given to the bootstrap
  * @param founding the founding record, and whether it is complete (identity 1)
  * @param starts this start and those before it (identity 11)
+ * @param past how it came to its group
  * @param fence why it may not be opened any more (identity 12); {@code null} if it may
  */
 public record Identity(
@@ -32,8 +35,10 @@ public record Identity(
     Membership list,
     Founding founding,
     Starts starts,
+    Past past,
     @Nullable String fence) {
   private static final int LONGEST_REASON = 1_000;
+  private static final int MOST_BEFORE = 4096;
 
   /** Keeps the list of earlier incarnations. */
   public Identity {
@@ -53,8 +58,31 @@ public record Identity(
       Membership list,
       Founding founding,
       long nonce) {
+    Past past = new Past(founding.state() == Founding.State.JOINING, List.of());
     return new Identity(
-        cluster, group, node, incarnation, List.of(), list, founding, Starts.first(nonce), null);
+        cluster,
+        group,
+        node,
+        incarnation,
+        List.of(),
+        list,
+        founding,
+        Starts.first(nonce),
+        past,
+        null);
+  }
+
+  /**
+   * The same directory under a new incarnation, which was never started and is not fenced (identity
+   * 16, 19).
+   */
+  public Identity reborn(Incarnation next, Founding ofGroup, Past since, long nonce) {
+    List<Incarnation> earlier =
+        new ArrayList<>(
+            before.subList(Math.max(0, before.size() + 1 - MOST_BEFORE), before.size()));
+    earlier.add(incarnation);
+    return new Identity(
+        cluster, group, node, next, earlier, list, ofGroup, Starts.first(nonce), since, null);
   }
 
   /** This start. */
@@ -92,6 +120,10 @@ public record Identity(
       throw new IllegalStateException(
           "a founding that is " + founding.state() + " is not " + next.state() + " again");
     }
+    if (founding.mayHaveLog() && (!next.isComplete() || founding.excludes(next))) {
+      throw new IllegalStateException(
+          "its log is of founding " + founding.id() + ", and does not enter " + next.id());
+    }
     return with(next, starts, fence);
   }
 
@@ -99,6 +131,11 @@ public record Identity(
   public Identity fencedBecause(String why) {
     String reason = why.isBlank() ? "no reason was given" : why;
     return with(founding, starts, reason.substring(0, Math.min(reason.length(), LONGEST_REASON)));
+  }
+
+  /** The same directory, no longer fenced: what was begun on it has ended. */
+  public Identity unfenced() {
+    return with(founding, starts, null);
   }
 
   /** durability O2: nothing that could be promised is written before the group is founded. */
@@ -141,13 +178,50 @@ public record Identity(
   }
 
   private Identity with(Founding ofGroup, Starts all, @Nullable String why) {
-    return new Identity(cluster, group, node, incarnation, before, list, ofGroup, all, why);
+    return new Identity(cluster, group, node, incarnation, before, list, ofGroup, all, past, why);
   }
 
   /** Whether a segment of that incarnation may be here. */
   public boolean owns(Incarnation other) {
     return incarnation.equals(other) || before.contains(other);
   }
+
+  /**
+   * How a directory came to its group.
+   *
+   * @param joined whether it was made to be added, by a join or a renewal, and founded nothing
+   * @param recoveries the last 64 that an operator made of it, oldest first
+   */
+  public record Past(boolean joined, List<Recovered> recoveries) {
+    private static final int KEPT = 64;
+
+    /** Keeps the newest recoveries. */
+    public Past {
+      recoveries =
+          List.copyOf(recoveries.subList(Math.max(0, recoveries.size() - KEPT), recoveries.size()));
+    }
+
+    /** With one recovery more. */
+    public Past and(Recovered next) {
+      List<Recovered> all = new ArrayList<>(recoveries);
+      all.add(next);
+      return new Past(joined, all);
+    }
+
+    /** Whether what that founding had up to that index was taken over by a recovery. */
+    public boolean inherits(FoundingId founding, long index) {
+      return recoveries.stream()
+          .anyMatch(one -> one.from().equals(founding) && index < one.entry().index());
+    }
+  }
+
+  /**
+   * One recovery (identity 19).
+   *
+   * @param from the founding that it has ended
+   * @param entry the membership of this member alone: the entries before it are of {@code from}
+   */
+  public record Recovered(FoundingId from, EntryId entry) {}
 
   /**
    * The starts of a directory (identity 11).

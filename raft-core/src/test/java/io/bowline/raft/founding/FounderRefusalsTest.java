@@ -79,6 +79,33 @@ class FounderRefusalsTest extends FounderUnderTest {
     assertThat(founder.passes(complete(2, other))).isFalse();
   }
 
+  // identity 16
+
+  @Test
+  void whoBringsALogJoinsTheFoundingOfThatLogAndNoOther() {
+    Membership own = record(6, 0, 0);
+    Membership other = record(6, 1, 1);
+    is(1, Founding.rejoining(own));
+
+    done(founder.named(complete(2, other)));
+    decidesNothing();
+    done(founder.heard(line(2, "from"), complete(2, other)));
+    assertThat(only(Act.Refuse.class).reason())
+        .contains(FoundingId.of(own).toString(), FoundingId.of(other).toString());
+
+    done(founder.named(complete(3, own)));
+    assertThat(asked()).isEqualTo(Founding.complete(own));
+  }
+
+  @Test
+  void whoBringsTheLogOfAnotherFoundingIsRefusedByMembersToo() {
+    is(1, Founding.complete(ALL));
+
+    done(founder.heard(line(2, "from"), state(2, 5, Founding.rejoining(record(0, 1, 1)), LIST)));
+
+    only(Act.Refuse.class);
+  }
+
   // identity 8
 
   @Test

@@ -72,7 +72,12 @@ final class AnyRecord {
     } else if (raw == EntryBatch.class) {
       return batch();
     } else if (raw == Founding.class) {
-      return Arbitraries.of(Founding.FRESH, Founding.written(RECORD), Founding.complete(RECORD));
+      return Arbitraries.of(
+          Founding.FRESH,
+          Founding.JOINING,
+          Founding.rejoining(RECORD),
+          Founding.written(RECORD),
+          Founding.complete(RECORD));
     } else if (raw == StartPair.class) {
       return Combinators.combine(ordinals(), Arbitraries.longs()).as(StartPair::new);
     } else if (raw == Packet.Said.class) {

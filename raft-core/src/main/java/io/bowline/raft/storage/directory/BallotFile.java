@@ -7,8 +7,6 @@ import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.storage.Identity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,10 +41,10 @@ final class BallotFile implements AutoCloseable {
   }
 
   /** Makes both files with both slots written, so that none is ever legally empty. */
-  static void create(Disk disk, Path directory, ClusterId cluster, Incarnation incarnation)
+  static void create(Disk disk, Path directory, Identity owner, Ballot ballot, Hints hints)
       throws IOException {
-    BallotSlot even = new BallotSlot(0, cluster, incarnation, Ballot.NONE, Hints.NONE);
-    BallotSlot odd = new BallotSlot(1, cluster, incarnation, Ballot.NONE, Hints.NONE);
+    BallotSlot even = new BallotSlot(0, owner.cluster(), owner.incarnation(), ballot, hints);
+    BallotSlot odd = new BallotSlot(1, owner.cluster(), owner.incarnation(), ballot, hints);
     WholeFile.write(disk, directory.resolve(NAME), bytes(even, odd));
     WholeFile.write(disk, directory.resolve(COPY), bytes(even, odd));
   }
@@ -101,6 +99,15 @@ final class BallotFile implements AutoCloseable {
         if (open[i] != null) {
           open[i].close();
         }
+      }
+    }
+  }
+
+  /** Refuses files that a living process has open, although its LOCK was removed. */
+  static void requireUnclaimed(Disk disk, Path directory) throws IOException {
+    for (String name : List.of(NAME, COPY)) {
+      if (disk.exists(directory.resolve(name))) {
+        claimed(disk, directory.resolve(name)).close();
       }
     }
   }

@@ -5,12 +5,16 @@ import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.Identity.Past;
+import io.bowline.raft.storage.Identity.Recovered;
 import io.bowline.raft.storage.Identity.Starts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,9 +40,12 @@ final class IdentityFile {
   static final int MAX_BYTES = 1 << 20;
 
   private static final long MAGIC = 0x3154444947574f42L; // "BOWGIDT1"
-  private static final int VERSION = 2;
+  private static final int VERSION = 3;
   private static final int IDS = 64;
-  private static final int FIXED_BYTES = IDS + 3 * Fields.NAME_BYTES;
+  private static final int PAST = IDS + 3 * Fields.NAME_BYTES;
+  private static final int FIXED_BYTES = PAST + 8;
+  private static final int JOINED = 1;
+  private static final int RECOVERY_BYTES = 32;
 
   private IdentityFile() {}
 
@@ -49,7 +56,9 @@ final class IdentityFile {
     String why = identity.fence();
     byte[] fence = why == null ? new byte[0] : why.getBytes(StandardCharsets.UTF_8);
     List<Long> nonces = identity.starts().nonces();
-    int parts = 16 * identity.before().size() + 8 * nonces.size();
+    List<Recovered> recoveries = identity.past().recoveries();
+    int parts =
+        16 * identity.before().size() + 8 * nonces.size() + RECOVERY_BYTES * recoveries.size();
     int size = FIXED_BYTES + parts + list.length + record.length + fence.length + 4;
     byte[] bytes = new byte[size];
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -61,11 +70,15 @@ final class IdentityFile {
     Fields.putName(out, IDS, identity.cluster().value());
     Fields.putName(out, IDS + Fields.NAME_BYTES, identity.group().value());
     Fields.putName(out, IDS + 2 * Fields.NAME_BYTES, identity.node().value());
-    out.position(FIXED_BYTES);
+    out.position(PAST).putInt(identity.past().joined() ? JOINED : 0).putInt(recoveries.size());
     for (Incarnation earlier : identity.before()) {
       out.putLong(earlier.high()).putLong(earlier.low());
     }
     nonces.forEach(out::putLong);
+    for (Recovered one : recoveries) {
+      out.putLong(one.from().high()).putLong(one.from().low());
+      out.putLong(one.entry().index()).putLong(one.entry().term());
+    }
     out.put(list).put(record).put(fence);
     out.putInt(Fields.checksum(out, 0, size - 4, new CRC32C()));
     return bytes;
@@ -105,11 +118,19 @@ final class IdentityFile {
     int earlier = in.getInt(40);
     int nonces = in.getInt(44);
     int[] lengths = {in.getInt(48), in.getInt(56), in.getInt(60)};
-    if (earlier < 0 || nonces < 0 || Arrays.stream(lengths).anyMatch(length -> length < 0)) {
+    int recoveries = in.getInt(PAST + 4);
+    if (earlier < 0
+        || nonces < 0
+        || recoveries < 0
+        || Arrays.stream(lengths).anyMatch(length -> length < 0)) {
       throw new IllegalArgumentException("a length in it is negative");
     }
     long parts =
-        FIXED_BYTES + 16L * earlier + 8L * nonces + Arrays.stream(lengths).asLongStream().sum();
+        FIXED_BYTES
+            + 16L * earlier
+            + 8L * nonces
+            + (long) RECOVERY_BYTES * recoveries
+            + Arrays.stream(lengths).asLongStream().sum();
     if (parts + 4 != size) {
       throw new IllegalArgumentException("its lengths do not agree with its size");
     }
@@ -122,6 +143,7 @@ final class IdentityFile {
     for (int i = 0; i < nonces; i++) {
       kept.add(in.getLong());
     }
+    Past past = past(in, recoveries);
     Membership list = Membership.decode(part(in, lengths[0]));
     ByteBuffer record = part(in, lengths[1]);
     byte[] fence = new byte[lengths[2]];
@@ -136,7 +158,21 @@ final class IdentityFile {
         new Founding(
             state(in.getInt(52)), record.hasRemaining() ? Membership.decode(record) : null),
         new Starts(in.getLong(16), kept),
+        past,
         fence.length == 0 ? null : new String(fence, StandardCharsets.UTF_8));
+  }
+
+  private static Past past(ByteBuffer in, int count) {
+    int flags = in.getInt(PAST);
+    if ((flags & ~JOINED) != 0) {
+      throw new IllegalArgumentException("its flags " + flags + " are not known here");
+    }
+    List<Recovered> recoveries = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      FoundingId from = new FoundingId(in.getLong(), in.getLong());
+      recoveries.add(new Recovered(from, new EntryId(in.getLong(), in.getLong())));
+    }
+    return new Past(flags == JOINED, recoveries);
   }
 
   private static ByteBuffer part(ByteBuffer in, int length) {

@@ -1,13 +1,18 @@
 package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.log.LogFiles;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The files beside a log that say what it must hold: the newest ballot slot and the snapshots. A
@@ -21,13 +26,7 @@ record LogEvidence(BallotSlot slot, SnapshotFiles snapshots) {
    */
   void read(LogFiles log, Identity owner, Path directory) throws IOException {
     Hints hints = slot.hints();
-    if (hints.wholeUpTo() != 0 || !hints.votePosition().equals(EntryId.ZERO)) {
-      throw new StorageException(
-          directory
-              + ": the ballot says that the log is whole up to "
-              + hints.wholeUpTo()
-              + " only: its repair needs a newer version than feature level 1");
-    }
+    requireNoRepair(hints, directory);
     SnapshotMeta newest = snapshots.newest();
     log.read(
         owner,
@@ -36,5 +35,40 @@ record LogEvidence(BallotSlot slot, SnapshotFiles snapshots) {
         slot.ballot().term(),
         newest == null ? EntryId.ZERO : newest.last(),
         snapshots.namedIndex());
+  }
+
+  /** durability P1. */
+  static void requireNoRepair(Hints hints, Path directory) throws StorageException {
+    if (hints.wholeUpTo() != 0 || !hints.votePosition().equals(EntryId.ZERO)) {
+      throw new StorageException(
+          directory
+              + ": the ballot says that the log is whole up to "
+              + hints.wholeUpTo()
+              + " only: its repair needs a newer version than feature level 1");
+    }
+  }
+
+  /** The membership that is in force at an index at or behind the snapshot's. */
+  static Membership membershipAt(
+      long index, Membership founding, @Nullable SnapshotMeta snapshot, LogShape log) {
+    Membership found = snapshot == null ? founding : snapshot.membership().membership();
+    long behind = snapshot == null ? 0 : snapshot.last().index();
+    for (MembershipAt entry : log.memberships()) {
+      if (entry.id().index() > behind && entry.id().index() <= index) {
+        found = entry.membership();
+      }
+    }
+    return found;
+  }
+
+  /** Whether no other directory than this one has a vote by that membership. */
+  static boolean isOnlyVoter(Identity owner, Membership membership) {
+    return membership.members().stream()
+        .filter(member -> member.role() != Member.Role.LEARNER)
+        .allMatch(
+            member ->
+                member.id().equals(owner.node())
+                    && (member.incarnation() == null
+                        || owner.incarnation().equals(member.incarnation())));
   }
 }

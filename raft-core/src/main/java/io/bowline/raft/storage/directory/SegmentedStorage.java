@@ -4,6 +4,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
@@ -177,7 +178,7 @@ public final class SegmentedStorage implements StorageProvider {
     }
     WholeFile.write(disk, unfinished, IdentityFile.encode(identity));
     disk.syncDirectory(directory);
-    BallotFile.create(disk, directory, identity.cluster(), identity.incarnation());
+    BallotFile.create(disk, directory, identity, Ballot.NONE, Hints.NONE);
     Map<Incarnation, StartPair> peers = Map.of();
     WholeFile.write(
         disk, directory.resolve(PeersFile.NAME), PeersFile.encode(identity.incarnation(), peers));
@@ -272,7 +273,7 @@ public final class SegmentedStorage implements StorageProvider {
   /** identity 6: nothing is voted or written before the founding is complete. */
   private void requireFounded(Identity found, long term, boolean hasEntries)
       throws StorageException {
-    if (!found.founding().isComplete() && (term > 0 || hasEntries)) {
+    if (!found.founding().mayHaveLog() && (term > 0 || hasEntries)) {
       throw new StorageException(
           directory
               + " is fenced: it holds a ballot of term "

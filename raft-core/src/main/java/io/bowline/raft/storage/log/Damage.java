@@ -1,6 +1,8 @@
 package io.bowline.raft.storage.log;
 
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
 
 /** A spoilt place in a log (durability D-a, D-g) and the indexes that are faulty because of it. */
 sealed interface Damage {
@@ -24,6 +26,13 @@ sealed interface Damage {
 
   /** File, offset and what is wrong there. */
   String what();
+
+  /** All of them in words. */
+  static String text(List<Damage> all) {
+    return all.stream()
+        .map(one -> one.what() + ": " + one.indexes())
+        .collect(Collectors.joining("; "));
+  }
 
   /** The faulty indexes in words. */
   default String indexes() {

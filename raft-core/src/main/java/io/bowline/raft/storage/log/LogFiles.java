@@ -1,13 +1,19 @@
 package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.Poison;
+import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageOptions;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * changes nothing, and then reopened, which makes all that is believed durable (durability D-h).
  */
 public final class LogFiles {
+  private static final int COPIED_AT_ONCE = 1 << 20;
+
   private final Disk disk;
   private final Path directory;
   private final StorageOptions options;
@@ -65,6 +73,54 @@ public final class LogFiles {
             disk, directory, owner, durableBlock, usedBlock, snapshot.index(), namedIndex);
     scan.read(ballotTerm, snapshot.term());
     found = scan;
+  }
+
+  /**
+   * Reads all that is there, damaged or not, and changes nothing.
+   *
+   * @param durableBlock the highest block number that the ballot proves durable
+   * @param snapshot the last entry of the newest one that is whole
+   * @throws StorageException if files are not this directory's, or do not fit each other
+   */
+  public LogRemains survey(Identity owner, long durableBlock, EntryId snapshot) throws IOException {
+    long index = snapshot.index();
+    return new RecoveryScan(disk, directory, owner, durableBlock, durableBlock, index, index)
+        .survey(snapshot.term());
+  }
+
+  /**
+   * Removes all from the first damage on, so that what is left can be read. Newest first: after a
+   * crash the next survey finds the same whole part.
+   */
+  public void cutOff(LogRemains found, Identity owner, RandomGenerator random) throws IOException {
+    Path last = found.wholeIn();
+    List<String> names = new ArrayList<>(disk.list(directory));
+    Collections.reverse(names);
+    for (String name : names) {
+      if (last == null || directory.resolve(name).compareTo(last) > 0) {
+        disk.delete(directory.resolve(name));
+        disk.syncDirectory(directory);
+      }
+    }
+    if (last == null) {
+      begin(owner, random, new Poison()).close();
+    } else {
+      shorten(last, found.wholeBytes());
+    }
+  }
+
+  private void shorten(Path segment, long bytes) throws IOException {
+    Path temp = segment.resolveSibling(segment.getFileName() + NextSegment.TEMP);
+    try (DiskFile from = disk.open(segment);
+        DiskFile to = disk.create(temp)) {
+      ByteBuffer piece = ByteBuffer.allocate((int) Math.min(bytes, COPIED_AT_ONCE));
+      for (long at = 0; at < bytes; at += piece.capacity()) {
+        from.read(piece.clear().limit((int) Math.min(piece.capacity(), bytes - at)), at);
+        to.write(piece.flip(), at);
+      }
+      to.force();
+    }
+    WholeFile.publish(disk, temp, segment);
   }
 
   private RecoveryScan found() {

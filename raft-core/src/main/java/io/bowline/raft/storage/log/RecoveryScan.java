@@ -23,6 +23,7 @@ final class RecoveryScan {
   private final OpenSegments before;
   private final long snapshotIndex;
   private final long namedIndex;
+  private final SeenBlocks seen = new SeenBlocks();
   private Replay replay;
 
   /** Every file so far, whatever is in it. */
@@ -83,24 +84,53 @@ final class RecoveryScan {
    * @throws StorageException if not all of it can be believed
    */
   void read(long ballotTerm, long snapshotTerm) throws IOException {
+    try {
+      scan(snapshotTerm);
+      requireWhole();
+      replay.prove(proven);
+    } finally {
+      before.close();
+    }
+    requireNoTermAbove(ballotTerm);
+  }
+
+  private void requireWhole() throws StorageException {
+    if (!damages.isEmpty()) {
+      throw new StorageException(
+          Damage.text(damages)
+              + "; blocks up to "
+              + proven
+              + " are proven durable, so this is damage and not a torn tail; the node does not start"
+              + " and changed nothing. "
+              + StorageException.WAYS_OUT);
+    }
+  }
+
+  /** Reads everything, and says how much of it is whole; such a log is not reopened. */
+  LogRemains survey(long snapshotTerm) throws IOException {
+    try {
+      scan(snapshotTerm);
+      replay.prove(Long.MAX_VALUE);
+    } finally {
+      before.close();
+    }
+    return seen.remains(replay, damages, highestTerm);
+  }
+
+  private void scan(long snapshotTerm) throws IOException {
     highestTerm = snapshotTerm;
     List<Long> numbers = segmentNumbers();
     if (numbers.isEmpty()) {
       damages.add(gone(1, "there is no segment, and a bootstrap made one", null));
     }
     Iterator<Long> next = numbers.iterator();
-    try {
-      disk.scan(
-          numbers.stream().map(this::segment).toList(),
-          (path, scanned) -> {
-            long number = next.next();
-            readSegment(path, new SegmentScan(path, scanned), number, !next.hasNext());
-          });
-      decide();
-    } finally {
-      before.close();
-    }
-    requireNoTermAbove(ballotTerm);
+    disk.scan(
+        numbers.stream().map(this::segment).toList(),
+        (path, scanned) -> {
+          long number = next.next();
+          readSegment(path, new SegmentScan(path, scanned, seen), number, !next.hasNext());
+        });
+    decide();
   }
 
   private List<Long> segmentNumbers() throws IOException {
@@ -266,10 +296,6 @@ final class RecoveryScan {
         damages.add(lostTail(whole + 1));
       }
     }
-    if (!damages.isEmpty()) {
-      throw damaged();
-    }
-    replay.prove(proven);
   }
 
   private Damage lostTail(long firstBlock) {
@@ -281,20 +307,6 @@ final class RecoveryScan {
         proven,
         Faulty.first(lastHeader, firstBlock, proven, null),
         Damage.OPEN_END);
-  }
-
-  private StorageException damaged() {
-    StringBuilder text = new StringBuilder();
-    for (Damage damage : damages) {
-      text.append(damage.what()).append(": ").append(damage.indexes()).append("; ");
-    }
-    return new StorageException(
-        text
-            + "blocks up to "
-            + proven
-            + " are proven durable, so this is damage and not a torn tail; the node does not start"
-            + " and changed nothing. "
-            + StorageException.WAYS_OUT);
   }
 
   /**

@@ -135,6 +135,11 @@ final class Replay {
     return applied;
   }
 
+  /** The segment of that block. */
+  @Nullable Segment appliedIn() {
+    return appliedIn;
+  }
+
   /** Whether that segment holds a block that counts. */
   boolean isIn(@Nullable Segment segment) {
     return appliedIn != null && appliedIn == segment;

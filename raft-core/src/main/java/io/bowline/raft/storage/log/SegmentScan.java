@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class SegmentScan {
   private final Path path;
   private final Window window;
+  private final SeenBlocks seen;
   private final CRC32C crc = new CRC32C();
   private final HeaderRun run = new HeaderRun();
   private final CRC32C headers = new CRC32C();
@@ -39,7 +40,8 @@ final class SegmentScan {
     void accept(IntactBlock block) throws StorageException;
   }
 
-  SegmentScan(Path path, DiskFile file) throws IOException {
+  SegmentScan(Path path, DiskFile file, SeenBlocks seen) throws IOException {
+    this.seen = seen;
     this.path = path;
     this.window = new Window(file);
   }
@@ -146,6 +148,7 @@ final class SegmentScan {
 
   /** A valid header is evidence of what it says was durable, whatever stands behind it. */
   private void note(Block block) {
+    seen.note(block);
     highestNumber = Math.max(highestNumber, block.number());
     provenBlock = Math.max(provenBlock, block.durableBlock());
     highestTerm = Math.max(highestTerm, block.last().term());

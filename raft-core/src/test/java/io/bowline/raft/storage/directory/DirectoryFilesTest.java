@@ -10,6 +10,7 @@ import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.StartPair;
@@ -47,6 +48,8 @@ class DirectoryFilesTest {
           Fixture.INITIAL,
           Founding.complete(RECORD),
           new Identity.Starts(2, List.of(-1L, -2L)),
+          new Identity.Past(
+              true, List.of(new Identity.Recovered(new FoundingId(5, 6), new EntryId(7, 8)))),
           "a copy");
   private static final BallotSlot SLOT =
       new BallotSlot(
@@ -127,7 +130,7 @@ class DirectoryFilesTest {
   @ParameterizedTest
   @CsvSource({
     "0, 1, magic",
-    "8, 3, version 3",
+    "8, 4, version 4",
     "12, 8, checksum",
     "16, 3, nonces",
     "40, -1, negative",
@@ -136,7 +139,10 @@ class DirectoryFilesTest {
     "56, -1, negative",
     "60, -1, negative",
     "40, 1, do not agree",
-    "52, 4, state 4"
+    "52, 4, state 4",
+    "256, 2, flags 2",
+    "260, -1, negative",
+    "260, 2, do not agree"
   })
   void anIdentityThatCannotBeIsRefusedWithTheReason(int at, int value, String why) {
     assertThatThrownBy(

@@ -3,6 +3,7 @@ package io.bowline.raft.storage.directory;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Membership;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,14 @@ public final class Entries {
       builder.add(EntryType.COMMAND, payload(first + i, term, bytes));
     }
     return builder.build();
+  }
+
+  /** One membership entry. */
+  public static EntryBatch membership(long index, long term, Membership membership) {
+    byte[] payload = membership.encode();
+    return EntryBatch.builder(new EntryId(index, term), 1, payload.length, index * 1000)
+        .add(EntryType.MEMBERSHIP, payload)
+        .build();
   }
 
   private static byte[] payload(long index, long term, int bytes) {

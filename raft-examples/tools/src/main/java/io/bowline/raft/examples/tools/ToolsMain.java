@@ -17,9 +17,10 @@ import picocli.CommandLine.Command;
       SpeedCommand.class,
       FoundingCommand.class,
       SnapshotCommand.class,
-      LogCommand.class
+      LogCommand.class,
+      RenewCommand.class
     },
-    description = "The simulator of Bowline at work, and a look into a stopped directory.")
+    description = "The simulator of Bowline at work, and what is done to a stopped directory.")
 final class ToolsMain {
   private ToolsMain() {}
 

@@ -195,6 +195,7 @@ final class WrongMemory {
               now.list(),
               now.founding(),
               new Starts(1, List.of(now.current().nonce())),
+              now.past(),
               now.fence());
         }
       };
@@ -260,6 +261,7 @@ final class WrongMemory {
               now.list(),
               now.founding(),
               new Starts(starts, Collections.nCopies(starts, 7L)),
+              now.past(),
               now.fence());
         }
       };

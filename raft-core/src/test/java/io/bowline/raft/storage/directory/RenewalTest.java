@@ -1,0 +1,203 @@
+package io.bowline.raft.storage.directory;
+
+import static io.bowline.raft.storage.directory.Fixture.DIRECTORY;
+import static io.bowline.raft.storage.directory.Fixture.append;
+import static io.bowline.raft.storage.directory.Fixture.bootstrap;
+import static io.bowline.raft.storage.directory.Fixture.recovered;
+import static io.bowline.raft.storage.directory.Fixture.resume;
+import static io.bowline.raft.storage.directory.Fixture.saveBallot;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** A directory gets a new incarnation, keeps its log, and brings it to no other founding. */
+class RenewalTest {
+  private static final List<String> LOG = List.of("1@1:100", "2@1:100", "3@2:100");
+
+  private final CrashDisk disk = new CrashDisk();
+  private final SplittableRandom random = new SplittableRandom(26);
+
+  /** Has voted in a later term than that of its last entry. */
+  private RaftStorage member() throws StorageException {
+    RaftStorage storage = bootstrap(disk);
+    saveBallot(storage, 2);
+    append(storage, Entries.batch(1, 1, 2, 100));
+    append(storage, Entries.batch(3, 2, 1, 100));
+    saveBallot(storage, 5);
+    return storage;
+  }
+
+  private Identity stoppedMember() throws StorageException {
+    try (RaftStorage storage = member()) {
+      return storage.identity();
+    }
+  }
+
+  private Renewal.Renewed renew(CrashDisk on) throws IOException {
+    return Renewal.renew(on, DIRECTORY, random);
+  }
+
+  private void isRefused(Reason reason, String saying) {
+    int before = disk.operations();
+    assertThatThrownBy(() -> renew(disk))
+        .hasMessageContaining(saying)
+        .isInstanceOfSatisfying(
+            DirectoryRefusedException.class, no -> assertThat(no.reason()).isEqualTo(reason));
+    assertThat(disk.operations()).as("writes").isEqualTo(before);
+  }
+
+  private static void joinsWithItsLog(RaftStorage storage, Identity was) throws StorageException {
+    assertThat(storage.identity().incarnation()).isNotEqualTo(was.incarnation());
+    assertThat(storage.identity().founding())
+        .isEqualTo(Founding.rejoining(Objects.requireNonNull(was.founding().record())));
+    assertThat(storage.identity().past().joined()).isTrue();
+    assertThat(storage.ballot()).isEqualTo(new Ballot(2, null));
+    assertThat(recovered(storage)).isEqualTo(LOG);
+  }
+
+  @Test
+  void aFencedDirectoryJoinsWithItsLogAndWithoutItsVote() throws IOException {
+    RaftStorage copy = member();
+    copy.fence("a copy");
+    copy.close();
+
+    Renewal.Renewed renewed = renew(disk);
+
+    assertThat(renewed.was()).isEqualTo(copy.identity().incarnation());
+    assertThat(renewed.last()).isEqualTo(new EntryId(3, 2));
+    joinsWithItsLog(resume(disk.afterPowerCut(false)), copy.identity());
+  }
+
+  @Test
+  void soDoesOneThatHasLostBallotAndPeers() throws IOException {
+    Identity was = stoppedMember();
+    disk.spoil(Fixture.BALLOT, new byte[8192]);
+    disk.lose(Fixture.BALLOT_COPY);
+    disk.lose(DIRECTORY.resolve(PeersFile.NAME));
+
+    renew(disk);
+
+    joinsWithItsLog(resume(disk), was);
+  }
+
+  @Test
+  void theTermIsNotBelowThatOfAnEntryWhichWasOverwritten() throws IOException {
+    try (RaftStorage storage = member()) {
+      append(storage, Entries.batch(3, 1, 1, 100));
+    }
+
+    assertThat(renew(disk).last()).isEqualTo(new EntryId(3, 1));
+
+    assertThat(resume(disk).ballot()).isEqualTo(new Ballot(2, null));
+  }
+
+  @Test
+  void aKeptLogEntersItsOwnFoundingAndNoOther() throws IOException {
+    Identity was = stoppedMember();
+    renew(disk);
+    RaftStorage storage = resume(disk);
+    Membership other = Fixture.record(storage).naming(Fixture.NODE, new Incarnation(1, 1));
+
+    assertThatThrownBy(() -> storage.saveFounding(Founding.complete(other)))
+        .hasMessageContaining("its log is of founding " + was.founding().id());
+    storage.saveFounding(was.founding());
+    append(storage, Entries.batch(4, 2, 1, 100));
+
+    assertThat(recovered(resume(disk.afterPowerCut(false)))).hasSize(4);
+  }
+
+  @Test
+  void oneThatFoundedNothingJoinsAnyFounding() throws IOException {
+    try (RaftStorage storage =
+        Fixture.on(disk)
+            .bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, Fixture.INITIAL, random)) {
+      storage.saveFounding(Founding.written(Fixture.record(storage)));
+    }
+
+    renew(disk);
+
+    assertThat(resume(disk).identity().founding()).isEqualTo(Founding.JOINING);
+  }
+
+  @Test
+  void whatIsNotThereRunsOrIsDamagedIsRefused() throws IOException {
+    isRefused(Reason.NO_DIRECTORY, "holds no storage");
+    RaftStorage running = member();
+    isRefused(Reason.RUNNING, "stop its node first");
+    running.close();
+    byte[] log = disk.content(Fixture.segment(1)).clone();
+    log[512 + 128 + 50] ^= 1;
+    disk.spoil(Fixture.segment(1), log);
+    isRefused(Reason.DAMAGED, "index 1 is faulty");
+  }
+
+  @Test
+  void entriesOfAnUnknownFoundingAreRefused() throws IOException {
+    RaftStorage fresh =
+        Fixture.on(disk)
+            .bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, Fixture.INITIAL, random);
+    byte[] older = disk.content(Fixture.IDENTITY).clone();
+    saveBallot(Fixture.founded(fresh), 1);
+    append(fresh, Entries.batch(1, 1, 1, 100));
+    fresh.close();
+    disk.spoil(Fixture.IDENTITY, older);
+
+    isRefused(Reason.NOT_FOUNDED, "join with an empty directory");
+  }
+
+  @Test
+  void theOnlyVoterIsRefusedByItsNewestMembership() throws IOException {
+    try (RaftStorage storage = member()) {
+      Member self = Objects.requireNonNull(Fixture.record(storage).member(Fixture.NODE));
+      append(storage, Entries.membership(4, 5, Membership.of(self)));
+    }
+
+    isRefused(Reason.ONLY_VOTER, "tools recover");
+  }
+
+  @Test
+  void aCrashAtAnyWriteLeavesTheOldOneOrTheNewOneOrOneThatAsksForItAgain() throws IOException {
+    Identity was = stoppedMember();
+    CrashDisk whole = disk.afterProcessCrash();
+    renew(whole);
+    int asked = 0;
+    for (int cut = 0; cut < whole.operations(); cut++) {
+      CrashDisk cutOff = disk.afterProcessCrash();
+      cutOff.cutBefore(cut);
+      assertThatThrownBy(() -> renew(cutOff)).isInstanceOf(CrashDisk.PowerCut.class);
+      for (CrashDisk left : cutOff.someSurvivors(new Random(cut), 4)) {
+        try (RaftStorage storage = resume(left.copy())) {
+          if (storage.identity().incarnation().equals(was.incarnation())) {
+            assertThat(storage.ballot()).isEqualTo(new Ballot(5, Fixture.SELF));
+            assertThat(recovered(storage)).isEqualTo(LOG);
+          } else {
+            joinsWithItsLog(storage, was);
+          }
+        } catch (StorageException e) {
+          assertThat(e).hasMessageContaining("`tools renew` was begun");
+          asked++;
+        }
+        renew(left);
+        joinsWithItsLog(resume(left.afterPowerCut(false)), was);
+      }
+    }
+    assertThat(asked).isPositive();
+  }
+}
