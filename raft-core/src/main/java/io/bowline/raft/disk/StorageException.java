@@ -27,6 +27,11 @@ public final class StorageException extends IOException {
     retryable = cause instanceof IOException error && DiskError.waits(error);
   }
 
+  /** In the words of whoever could not read what a file holds. */
+  public StorageException(IllegalArgumentException cause) {
+    this(String.valueOf(cause.getMessage()), cause);
+  }
+
   private StorageException(String message, @Nullable Throwable cause, boolean retryable) {
     super(message, cause);
     this.retryable = retryable;

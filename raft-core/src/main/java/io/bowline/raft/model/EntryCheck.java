@@ -14,11 +14,12 @@ final class EntryCheck {
   /** What is wrong with the frame at that place; null if nothing. */
   static @Nullable String problem(byte[] bytes, int at) {
     if (Frame.flags(bytes, at) != 0 || Frame.reserved(bytes, at) != 0) {
-      return "frame flags "
-          + Frame.flags(bytes, at)
-          + " and reserved bits "
-          + Frame.reserved(bytes, at)
-          + " need a newer version than feature level 1";
+      String what =
+          "a frame with flags "
+              + Frame.flags(bytes, at)
+              + " and reserved bits "
+              + Frame.reserved(bytes, at);
+      return new NewerFormatException(what).getMessage();
     }
     if (Frame.index(bytes, at) == 0
         || !isNumber(Frame.index(bytes, at))

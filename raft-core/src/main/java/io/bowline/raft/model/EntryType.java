@@ -36,12 +36,11 @@ public enum EntryType {
     return code;
   }
 
-  /** The type of that byte; throws IllegalArgumentException if none is known by it. */
+  /** The type of that byte; throws {@link NewerFormatException} if none is known by it. */
   public static EntryType of(byte code) {
     EntryType type = code > 0 && code < BY_CODE.length ? BY_CODE[code] : null;
     if (type == null) {
-      throw new IllegalArgumentException(
-          "entry type " + code + " needs a newer version than feature level 1");
+      throw new NewerFormatException("entry type " + Byte.toUnsignedInt(code));
     }
     return type;
   }

@@ -60,7 +60,13 @@ final class FrameRun {
     }
     String problem = EntryCheck.problem(bytes, at);
     if (problem != null) {
-      throw new CorruptFrameException("the frame at byte " + (at - from) + ": " + problem);
+      throw new CorruptFrameException(
+          "the frame of index "
+              + Frame.index(bytes, at)
+              + " at byte "
+              + (at - from)
+              + ": "
+              + problem);
     }
     return EntryType.of(Frame.typeCode(bytes, at));
   }

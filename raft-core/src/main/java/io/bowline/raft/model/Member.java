@@ -65,8 +65,7 @@ public record Member(
           return role;
         }
       }
-      throw new IllegalArgumentException(
-          "member role " + code + " needs a newer version than feature level 1");
+      throw new NewerFormatException("member role " + code);
     }
 
     /** Counted in the incoming (or only) majority. */

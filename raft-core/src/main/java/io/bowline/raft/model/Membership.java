@@ -174,8 +174,7 @@ public record Membership(List<Member> members, GroupSettings settings, List<Inca
       ByteBuffer in = bytes.slice().order(ByteOrder.LITTLE_ENDIAN);
       int format = in.getShort();
       if (format != FORMAT) {
-        throw new IllegalArgumentException(
-            "membership format " + format + " needs a newer version than feature level 1");
+        throw new NewerFormatException("membership format " + format);
       }
       int count = in.getShort();
       GroupSettings settings =

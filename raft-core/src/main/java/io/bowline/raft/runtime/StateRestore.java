@@ -3,6 +3,7 @@ package io.bowline.raft.runtime;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotWork.Kind;
@@ -82,6 +83,9 @@ final class StateRestore {
         files.verify(last, pace.unslowed());
         return true;
       } catch (IOException e) {
+        if (NewerFormatException.caused(e)) {
+          throw e;
+        }
         boolean saysNothing = pace.isOver() || StorageException.isRetryable(e);
         if (!saysNothing) {
           damaged(last, e);

@@ -7,6 +7,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.StateRecord;
@@ -89,6 +90,10 @@ final class StoredState {
         throw new IllegalArgumentException("there are " + stored.size() + ", but no position");
       }
       return null;
+    }
+    if (in.hasRemaining() && in.get(in.position()) > VERSION) {
+      throw new StorageException(
+          new NewerFormatException("version " + in.get() + " of the state machine's records"));
     }
     if (in.remaining() != POSITION_BYTES || in.get() != VERSION) {
       throw new IllegalArgumentException("the position is of a version that is not known");

@@ -6,6 +6,7 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import java.nio.ByteBuffer;
@@ -70,9 +71,10 @@ record BallotSlot(
       return null;
     }
     if (in.getInt(8) != VERSION || in.getInt(12) != 0) {
-      throw refused(
-          file,
-          "format version " + in.getInt(8) + " with flags " + in.getInt(12) + " is not known here");
+      String format = "format version " + in.getInt(8) + " with flags " + in.getInt(12);
+      throw in.getInt(8) < VERSION
+          ? refused(file, format + " is not known here")
+          : new StorageException(new NewerFormatException(file + ": " + format));
     }
     for (int at = 40; at < CLUSTER; at += Long.BYTES) {
       if (!Fields.isSane(in.getLong(at)) || !Fields.isSane(in.getLong(16))) {

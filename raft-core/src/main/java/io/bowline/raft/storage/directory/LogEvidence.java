@@ -6,6 +6,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.log.LogFiles;
@@ -41,10 +42,11 @@ record LogEvidence(BallotSlot slot, SnapshotFiles snapshots) {
   static void requireNoRepair(Hints hints, Path directory) throws StorageException {
     if (hints.wholeUpTo() != 0 || !hints.votePosition().equals(EntryId.ZERO)) {
       throw new StorageException(
-          directory
-              + ": the ballot says that the log is whole up to "
-              + hints.wholeUpTo()
-              + " only: its repair needs a newer version than feature level 1");
+          new NewerFormatException(
+              directory
+                  + ": the ballot says that the log is whole up to "
+                  + hints.wholeUpTo()
+                  + " only: its repair"));
     }
   }
 

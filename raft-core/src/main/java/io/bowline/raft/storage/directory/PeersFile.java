@@ -6,6 +6,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
@@ -68,7 +69,7 @@ final class PeersFile {
       int most = FIXED_BYTES + ENTRY_BYTES * MOST + 4;
       return decode(file, WholeFile.read(disk, file, most), identity.incarnation());
     } catch (StorageException e) {
-      if (!e.retryable() && isOnlyVoter(identity)) {
+      if (!e.retryable() && !NewerFormatException.caused(e) && isOnlyVoter(identity)) {
         return new LinkedHashMap<>(); // nobody else counts here
       }
       throw e;
@@ -87,6 +88,7 @@ final class PeersFile {
     if (bytes.length < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
       throw unreadable(file, "it does not begin with the magic number of its kind");
     }
+    NewerFile.refuse(file, in, bytes.length, VERSION);
     if (in.getInt(8) != VERSION) {
       throw unreadable(file, "its format version " + in.getInt(8) + " is not known here");
     }

@@ -3,6 +3,7 @@ package io.bowline.raft.storage.log;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.NewerFormatException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -115,13 +116,14 @@ record Block(
     Kind kind = Kind.of(in.get(at + 4));
     if (kind == null || in.get(at + 5) != 0) {
       throw new StorageException(
-          "the block at byte "
-              + offset
-              + " is of kind "
-              + in.get(at + 4)
-              + " with flags "
-              + in.get(at + 5)
-              + ": it needs a newer version than feature level 1");
+          new NewerFormatException(
+              "the block at byte "
+                  + offset
+                  + ", of kind "
+                  + in.get(at + 4)
+                  + " with flags "
+                  + in.get(at + 5)
+                  + ","));
     }
     Block block =
         new Block(

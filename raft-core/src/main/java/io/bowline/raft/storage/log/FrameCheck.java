@@ -7,6 +7,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.TermRun;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -120,8 +121,7 @@ final class FrameCheck {
     try {
       EntryType type = EntryType.of(Frame.typeCode(bytes, at));
       if (Frame.flags(bytes, at) != 0) {
-        throw new IllegalArgumentException(
-            "frame flags " + Frame.flags(bytes, at) + " need a newer version");
+        throw new NewerFormatException("a frame with flags " + Frame.flags(bytes, at));
       }
       if (type == EntryType.MEMBERSHIP && Frame.payloadIsValid(bytes, at, end, crc)) {
         ByteBuffer payload =
@@ -131,7 +131,8 @@ final class FrameCheck {
         memberships.add(new EntryBatch.MembershipAt(id, Membership.decode(payload)));
       }
     } catch (RuntimeException e) {
-      throw new StorageException(path + ": the entry at byte " + offset + ": " + e.getMessage(), e);
+      String entry = "the entry of index " + Frame.index(bytes, at) + " at byte " + offset;
+      throw new StorageException(path + ": " + entry + ": " + e.getMessage(), e);
     }
   }
 

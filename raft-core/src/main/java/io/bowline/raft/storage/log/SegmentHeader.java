@@ -6,6 +6,7 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.NodeId;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -66,8 +67,7 @@ record SegmentHeader(
       return null;
     }
     if (in.getInt(8) != VERSION) {
-      throw new StorageException(
-          "format version " + in.getInt(8) + " needs a newer version than feature level 1");
+      throw new StorageException(new NewerFormatException("format version " + in.getInt(8)));
     }
     for (int field : NUMBERS) {
       if (!Fields.isSane(in.getLong(field))) {

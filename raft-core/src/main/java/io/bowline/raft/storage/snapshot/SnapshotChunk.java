@@ -1,6 +1,8 @@
 package io.bowline.raft.storage.snapshot;
 
 import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotId;
 import java.io.IOException;
@@ -91,16 +93,17 @@ record SnapshotChunk(
     int compression = in.getInt(48);
     int most = kind == Kind.STATE ? SnapshotCompression.MOST_CODE : 0;
     if (in.getInt(8) != VERSION || kind == null || compression < 0 || compression > most) {
-      throw new IOException(
-          "the chunk at byte "
-              + position
-              + " is of version "
-              + in.getInt(8)
-              + ", kind "
-              + in.getInt(12)
-              + ", compression "
-              + compression
-              + ": it needs a newer version of this library than feature level 1");
+      throw new StorageException(
+          new NewerFormatException(
+              "the chunk at byte "
+                  + position
+                  + ", of version "
+                  + in.getInt(8)
+                  + ", kind "
+                  + in.getInt(12)
+                  + ", compression "
+                  + compression
+                  + ","));
     }
     int length = in.getInt(40);
     if (in.getLong(32) != position || length < 0 || length > MOST_PAYLOAD) {

@@ -7,6 +7,7 @@ import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
 import java.io.IOException;
@@ -118,14 +119,14 @@ public final class SnapshotFiles {
   /**
    * What the newest one stands for whose beginning is whole; null if there is none.
    *
-   * @throws StorageException if none can be opened now: that says nothing about what they hold
+   * @throws StorageException if none can be opened now, or a newer version has written it
    */
   public @Nullable SnapshotMeta newest() throws StorageException {
     for (EntryId last : kept()) {
       try (SnapshotReader reader = open(last, SnapshotPace.FREE)) {
         return reader.meta();
       } catch (IOException e) {
-        if (StorageException.isRetryable(e)) {
+        if (StorageException.isRetryable(e) || NewerFormatException.caused(e)) {
           throw StorageException.of("the snapshots cannot be looked at", e);
         }
         warn("a snapshot cannot be read, and counts for nothing", e);

@@ -3,6 +3,7 @@ package io.bowline.raft.storage.snapshot;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotMeta;
@@ -164,6 +165,9 @@ public final class SnapshotReader implements Closeable {
   }
 
   private IOException damaged(IOException cause) {
+    if (NewerFormatException.caused(cause)) {
+      return new StorageException(name + ": " + cause.getMessage(), cause);
+    }
     damage = new StorageException(name + " is not whole: " + cause.getMessage(), cause);
     return damage;
   }

@@ -1,9 +1,11 @@
 package io.bowline.raft.storage.snapshot;
 
 import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
 import java.io.IOException;
@@ -52,9 +54,12 @@ final class SnapshotRecords {
       throw new IOException("its first chunk has only " + in.remaining() + " bytes");
     }
     int level = in.getInt();
-    if (level < 1 || level > Membership.FEATURE_LEVEL) {
-      throw new IOException(
-          "it needs feature level " + level + ", and this library has " + Membership.FEATURE_LEVEL);
+    if (level < 1) {
+      throw new IOException("it needs feature level " + level + ", which there is not");
+    }
+    if (level > Membership.FEATURE_LEVEL) {
+      NewerFormatException newer = new NewerFormatException("it", level);
+      throw new IOException(newer.getMessage(), newer);
     }
     EntryId last = new EntryId(in.getLong(), in.getLong());
     long time = in.getLong();
@@ -74,7 +79,11 @@ final class SnapshotRecords {
           "it stands for " + last + " at " + time + " ns with the membership of " + changed);
     }
     Membership founding = membership(in);
-    return new SnapshotMeta(id, last, time, founding, new MembershipAt(changed, membership(in)));
+    MembershipAt newest = new MembershipAt(changed, membership(in));
+    if (in.hasRemaining()) {
+      throw new StorageException(new NewerFormatException("what stands behind its memberships"));
+    }
+    return new SnapshotMeta(id, last, time, founding, newest);
   }
 
   private static Membership membership(ByteBuffer in) throws IOException {

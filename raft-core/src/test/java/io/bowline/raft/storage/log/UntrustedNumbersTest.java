@@ -205,6 +205,6 @@ class UntrustedNumbersTest {
       put(disk, file, 4096, at, 1, 508);
     }
 
-    assertThatThrownBy(() -> resume(disk)).hasMessageContaining("its repair needs a newer version");
+    assertThatThrownBy(() -> resume(disk)).hasMessageContaining("its repair needs feature level 2");
   }
 }

@@ -5,6 +5,7 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.directory.LogInspector;
 import java.io.IOException;
@@ -147,7 +148,7 @@ final class LogCommand {
       return WHOLE;
     } catch (IOException e) {
       say(e);
-      return DAMAGED;
+      return NewerFormatException.caused(e) ? NOT_READ : DAMAGED;
     }
   }
 

@@ -1,6 +1,7 @@
 package io.bowline.raft.examples.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.FileDisk;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -32,6 +34,12 @@ class LogCommandTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final Membership LIST = Membership.of(Member.voter(N1, "host1:1"));
   private static final Completion DURABLE = failure -> assertThat(failure).isNull();
+
+  /** The frames of the entries 4 to 6, with checksums that agree. */
+  private static final String TYPE_99_IN_THE_MIDDLE =
+      "0400000001000000030000000000000004000000000000000700000000000000310ac892431153de61626364"
+          + "0400000063000000030000000000000005000000000000000700000000000000310ac89240db506061626364"
+          + "0400000001000000030000000000000006000000000000000700000000000000310ac89239fed4b061626364";
 
   @TempDir Path temp;
 
@@ -135,6 +143,36 @@ class LogCommandTest {
     assertThat(verified.exit()).isEqualTo(1);
     assertThat(verified.err()).contains(segment.toString(), "index 1 is faulty");
     assertThat(Output.of("log", "info", temp.toString()).exit()).isZero();
+  }
+
+  @Test
+  void anEntryOfANewerVersionStopsEveryReaderAndIsNoDamage() throws IOException {
+    byte[] frames = HexFormat.of().parseHex(TYPE_99_IN_THE_MIDDLE);
+    try (RaftStorage storage = opened()) {
+      EntryBatch newer = entries(4, "abcd", "abcd", "abcd");
+      newer.writeTo((bytes, at, length) -> System.arraycopy(frames, 0, bytes, at, length));
+      storage.append(List.of(newer), 3, DURABLE);
+    }
+    Path segment = temp.resolve("log/00000000000000000001.log");
+    byte[] before = Files.readAllBytes(segment);
+    String[] words = {"index 5", "entry type 99 needs feature level 2 or higher", "upgrade.md"};
+
+    for (String command : List.of("verify", "dump")) {
+      Output refused = Output.of("log", command, temp.toString());
+      assertThat(refused.exit()).as(command).isEqualTo(2);
+      assertThat(refused.err()).contains(words).doesNotContain("damaged-log.md");
+    }
+    assertThatThrownBy(
+            () ->
+                new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
+                    .resume(
+                        ClusterId.of("shop"), GroupId.of("orders"), N1, new SplittableRandom(2)))
+        .as("a start")
+        .hasMessageContainingAll(words);
+    assertThatThrownBy(() -> EntryBatch.decode(frames, 0, frames.length))
+        .as("a peer that is sent them")
+        .hasMessageContainingAll(words);
+    assertThat(segment).hasBinaryContent(before);
   }
 
   @Test
