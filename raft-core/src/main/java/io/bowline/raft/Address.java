@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 final class Address {
   private static final int MOST_PORT = 65_535;
 
+  /** A name has at most 253 characters (RFC 1035). */
+  private static final int MOST_CHARACTERS = 300;
+
   private Address() {}
 
   /** Why that is no address; {@code null} if it is one. */
@@ -16,6 +19,9 @@ final class Address {
     int colon = address.lastIndexOf(':');
     if (colon <= 0 || colon == address.length() - 1) {
       return "names no port: write host:port";
+    }
+    if (address.length() > MOST_CHARACTERS) {
+      return "has over " + MOST_CHARACTERS + " characters";
     }
     String host = address.substring(0, colon);
     String port = address.substring(colon + 1);

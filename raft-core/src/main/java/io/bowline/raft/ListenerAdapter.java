@@ -66,6 +66,11 @@ final class ListenerAdapter implements NodeEvents {
   }
 
   @Override
+  public void removed(long index) {
+    tell(() -> listener.removed(index));
+  }
+
+  @Override
   public void serving(boolean now) {
     if (serving != now) {
       serving = now;

@@ -1,46 +1,93 @@
 package io.bowline.raft;
 
+import io.bowline.raft.model.CatchUp;
+import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.GroupSettings;
-import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.MemberDesk;
-import io.bowline.raft.runtime.MemberDesk.Step;
+import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.threads.StackRoom;
-import io.bowline.raft.transport.DirectoryState;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.Consumer;
 
 /**
- * Changes of a group's members, by its leader. Each wish goes on until it is done, refused, or out
- * of time, and may be repeated: where it is true already nothing is changed. Safe from any thread;
- * no method blocks. Each future completes once, never exceptionally, on the callback executor.
+ * Changes of a group's members, by its leader (Raft paper §6). One wish runs at a time; it goes on
+ * until it is done, refused, or out of time. A wish whose outcome is {@link
+ * MembershipOutcome.Unknown} is asked again, of whoever leads, with {@link #at}: it goes on where
+ * it was, and nothing is done twice. Immutable and safe from any thread; no method blocks. Each
+ * future completes once, never exceptionally, on the callback executor.
  */
 public final class RaftAdmin {
-  private final RaftNode<?, ?> node;
-  private final Duration timeout;
-  private final boolean force;
 
-  RaftAdmin(RaftNode<?, ?> node, Duration timeout, boolean force) {
-    this.node = node;
-    this.timeout = timeout;
+  private final NodeRuntime runtime;
+  private final OptionalLong readIndex;
+  private final boolean force;
+  private final Duration timeout;
+  private final long bytes;
+  private final Consumer<CatchUp> progress;
+
+  RaftAdmin(NodeRuntime runtime) {
+    this(runtime, OptionalLong.empty(), false, Duration.ofMinutes(1), 64L << 30, news -> {});
+  }
+
+  private RaftAdmin(
+      NodeRuntime runtime,
+      OptionalLong readIndex,
+      boolean force,
+      Duration timeout,
+      long bytes,
+      Consumer<CatchUp> progress) {
+    this.runtime = runtime;
+    this.readIndex = readIndex;
     this.force = force;
+    this.timeout = timeout;
+    this.bytes = bytes;
+    this.progress = progress;
+  }
+
+  // ---- how
+
+  /**
+   * Compare-and-set: a wish runs only if nothing but its own steps has changed the membership since
+   * that index. Otherwise it is {@link Done} if it is true already, and else a {@link
+   * MembershipOutcome.Conflict}. Without this the index is that of the membership in force when the
+   * leader takes the call.
+   *
+   * @param index from {@link #members}, or from an outcome
+   * @return another one over the same node
+   */
+  public RaftAdmin at(long index) {
+    return new RaftAdmin(runtime, OptionalLong.of(index), force, timeout, bytes, progress);
   }
 
   /**
-   * The same with another time for each wish.
+   * The same with another time for each wish; it is looked at with each heartbeat.
    *
-   * @param longest of catching up and each wait; by default a minute
+   * @param longest above 0, at most a year; by default a minute
    * @return another one over the same node
    */
   public RaftAdmin within(Duration longest) {
-    return new RaftAdmin(node, longest, force);
+    return new RaftAdmin(
+        runtime, readIndex, force, Objects.requireNonNull(longest, "longest"), bytes, progress);
+  }
+
+  /**
+   * The same with another bound on what a learner is sent before it has caught up.
+   *
+   * @param most bytes of entries and snapshots, above 0; by default 64 GiB
+   * @return another one over the same node
+   */
+  public RaftAdmin withinBytes(long most) {
+    return new RaftAdmin(runtime, readIndex, force, timeout, most, progress);
   }
 
   /**
@@ -50,31 +97,59 @@ public final class RaftAdmin {
    * @return another one over the same node
    */
   public RaftAdmin forced() {
-    return new RaftAdmin(node, timeout, true);
+    return new RaftAdmin(runtime, readIndex, true, timeout, bytes, progress);
   }
 
   /**
-   * Adds a voter: a node that {@linkplain GroupBuilder#join joins}, or that stays out for its
-   * directory is none of the group's, becomes a learner, catches up, and counts from then on
-   * (thesis §4.2.1). One that fails leaves a learner, which {@link #remove} removes.
+   * The same, and somebody hears how far each learner is for which a wish waits.
+   *
+   * @param hears with each heartbeat, on the callback executor; what it throws is logged
+   * @return another one over the same node
+   */
+  public RaftAdmin onProgress(Consumer<CatchUp> hears) {
+    return new RaftAdmin(
+        runtime, readIndex, force, timeout, bytes, Objects.requireNonNull(hears, "hears"));
+  }
+
+  // ---- what
+
+  /**
+   * The newest membership that this node knows to be committed. Any node answers, and may be
+   * behind.
+   *
+   * @return with the index for {@link #at}
+   */
+  public CompletableFuture<Done> members() {
+    StackRoom.require();
+    CompletableFuture<Done> told = new CompletableFuture<>();
+    runtime.status(
+        core ->
+            told.complete(new Done(core.committed().id().index(), core.committed().membership())));
+    return told;
+  }
+
+  /**
+   * Adds a voter: a node that {@linkplain GroupBuilder#join joins} becomes a learner, catches up,
+   * and counts from then on (thesis §4.2.1). One that fails leaves a learner, which {@link
+   * #removeLearner} removes.
    *
    * @param id of the node
-   * @param address where its transport listens
+   * @param address where its transport listens, {@code host:port}
    * @return what became of it
    */
   public CompletableFuture<MembershipOutcome> add(NodeId id, String address) {
-    return fulfil(learner(id, address), of(id, MemberChange.Promote::new));
+    return change(List.of(new MemberChange.AddVoter(id, address)));
   }
 
   /**
    * Adds a learner: it has all that the group has, and never counts.
    *
    * @param id of a node that {@linkplain GroupBuilder#join joins}
-   * @param address where its transport listens
+   * @param address where its transport listens, {@code host:port}
    * @return what became of it
    */
   public CompletableFuture<MembershipOutcome> addLearner(NodeId id, String address) {
-    return fulfil(learner(id, address));
+    return change(List.of(new MemberChange.AddLearner(id, address)));
   }
 
   /**
@@ -84,133 +159,140 @@ public final class RaftAdmin {
    * @return what became of it
    */
   public CompletableFuture<MembershipOutcome> promote(NodeId id) {
-    return fulfil(of(id, MemberChange.Promote::new));
+    return change(List.of(new MemberChange.Promote(id)));
   }
 
   /**
-   * Makes a learner of a voter. A leader that is demoted does it, and makes room.
+   * Makes a learner of a voter. A leader that is demoted does it, and hands over.
    *
    * @param id of the voter
    * @return what became of it
    */
   public CompletableFuture<MembershipOutcome> demote(NodeId id) {
-    return fulfil(of(id, MemberChange.Demote::new));
+    return change(List.of(new MemberChange.Demote(id)));
   }
 
   /**
-   * Removes a member; its directory never is one again (identity 17). A leader that is removed does
-   * it, and makes room.
+   * Removes a voter; its directory never is a member again (identity 17). A leader that is removed
+   * does it, and hands over.
    *
-   * @param id of the member
+   * @param id of the voter
    * @return what became of it
    */
   public CompletableFuture<MembershipOutcome> remove(NodeId id) {
-    return fulfil(of(id, MemberChange.Remove::new));
+    return change(List.of(new MemberChange.Remove(id)));
   }
 
   /**
-   * Puts one voter in the place of another, in one step: at no time may fewer nodes fail than
-   * before.
+   * Removes a learner, and needs nothing from it. Of an id that stands twice the voter stays.
+   *
+   * @param id of the learner
+   * @return what became of it
+   */
+  public CompletableFuture<MembershipOutcome> removeLearner(NodeId id) {
+    return change(List.of(new MemberChange.RemoveLearner(id)));
+  }
+
+  /**
+   * Puts a new directory in a member's place, in one step: at no time may fewer nodes fail than
+   * before. With {@code id} equal to {@code old} it brings back a node whose directory was lost;
+   * the old directory must not run then.
    *
    * @param old goes when the new one has caught up
    * @param id of a node that {@linkplain GroupBuilder#join joins}
-   * @param address where its transport listens
+   * @param address where its transport listens, {@code host:port}
    * @return what became of it
    */
   public CompletableFuture<MembershipOutcome> replace(NodeId old, NodeId id, String address) {
-    Step exchange =
-        now -> {
-          Member gone = now.effective().member(old);
-          Member next = now.effective().member(id);
-          if (next == null || next.peer() == null) {
-            return null;
-          }
-          MemberChange promote = new MemberChange.Promote(next.peer());
-          return gone == null || gone.peer() == null
-              ? List.of(promote)
-              : List.of(promote, new MemberChange.Remove(gone.peer()));
-        };
-    return old.equals(id)
-        ? refused("'" + old + "' cannot take its own place: remove it and add it anew")
-        : fulfil(learner(id, address), exchange);
+    return change(List.of(new MemberChange.Replace(old, id, address)));
   }
 
   /**
    * Says where a member is found from now on.
    *
    * @param id of the member
-   * @param address where its transport listens
+   * @param address where its transport listens, {@code host:port}
    * @return what became of it
    */
   public CompletableFuture<MembershipOutcome> move(NodeId id, String address) {
-    return fulfil(of(id, peer -> new MemberChange.Move(peer, address)));
+    return change(List.of(new MemberChange.Move(id, address)));
   }
 
   /**
-   * Describes a member to the others; see {@link Member}.
+   * Describes a member to the others; see {@link io.bowline.raft.model.Member}.
    *
    * @param id of the member
-   * @param priority higher is preferred as leader
+   * @param priority higher is preferred when a leader hands over
    * @param attributes in place of those that it has
    * @return what became of it
    */
   public CompletableFuture<MembershipOutcome> describe(
       NodeId id, int priority, List<String> attributes) {
-    List<String> all = List.copyOf(attributes);
-    return fulfil(of(id, peer -> new MemberChange.Describe(peer, priority, all)));
+    return change(List.of(new MemberChange.Describe(id, priority, attributes)));
   }
 
   /**
-   * Changes what is the same for all members.
+   * Changes the bounds of sessions and leases. Where a bound falls, the sessions that are over it
+   * end at the index of the change: the least recently used ones, or those with the most bytes.
    *
-   * @param settings in place of those in force
+   * @param settings in place of those in force; the levels in them are not looked at
    * @return what became of it
    */
   public CompletableFuture<MembershipOutcome> set(GroupSettings settings) {
-    return fulfil(now -> List.of(new MemberChange.Settings(settings)));
-  }
-
-  // ---- steps
-
-  /** One change of a member that must be there. */
-  private static Step of(NodeId id, Function<Peer, MemberChange> change) {
-    return now -> {
-      Member member = now.effective().member(id);
-      Peer peer = member == null ? null : member.peer();
-      return peer == null ? List.of(new MemberChange.Unknown(id)) : List.of(change.apply(peer));
-    };
+    return change(List.of(new MemberChange.Settings(settings)));
   }
 
   /**
-   * Waits for the node's own word that it joins, which names its directory. Under a member's id the
-   * core decides: that member at its own address is there already, all else is refused.
+   * Lets the library write what a newer format allows. All members and learners must run, and know
+   * it. There is no way back.
+   *
+   * @param level not below the one in force
+   * @return what became of it
    */
-  private Step learner(NodeId id, String address) {
-    MemberDesk desk = node.runtime().members();
-    return now -> {
-      DirectoryState directory = desk.joining(id);
-      if (directory != null) {
-        Peer peer = new Peer(id, directory.incarnation());
-        return List.of(new MemberChange.AddLearner(peer, address, directory.featureLevel()));
-      }
-      Member member = now.effective().member(id);
-      if (member != null && member.peer() != null) {
-        return List.of(new MemberChange.AddLearner(member.peer(), address, member.featureLevel()));
-      }
-      desk.invite(id, address);
-      return null;
-    };
+  public CompletableFuture<MembershipOutcome> raiseFeatureLevel(int level) {
+    return change(List.of(new MemberChange.RaiseFeatureLevel(level)));
   }
 
-  private CompletableFuture<MembershipOutcome> fulfil(Step... steps) {
+  /**
+   * The same for the level of the application's own commands.
+   *
+   * @param level not below the one in force
+   * @return what became of it
+   */
+  public CompletableFuture<MembershipOutcome> raiseApplicationLevel(int level) {
+    return change(List.of(new MemberChange.RaiseApplicationLevel(level)));
+  }
+
+  /**
+   * Several wishes as one change of the configuration: all of them come into force, or none.
+   *
+   * @param changes in their order; at least one
+   * @return what became of it
+   */
+  public CompletableFuture<MembershipOutcome> change(List<MemberChange> changes) {
     StackRoom.require();
+    List<MemberChange> all = List.copyOf(changes);
+    try {
+      WishCheck.require(all, timeout, bytes);
+    } catch (ConfigException e) {
+      return CompletableFuture.completedFuture(
+          new Refused(Reason.INVALID, String.valueOf(e.getMessage())));
+    }
     CompletableFuture<MembershipOutcome> told = new CompletableFuture<>();
-    long deadline = node.nanoTime() + timeout.toNanos();
-    node.runtime().members().fulfil(List.of(steps), force, deadline, told::complete);
+    runtime
+        .members()
+        .fulfil(
+            new MemberDesk.Request(all, readIndex, force, timeout.toNanos(), bytes, progress),
+            told::complete);
     return told;
   }
 
-  private static CompletableFuture<MembershipOutcome> refused(String why) {
-    return CompletableFuture.completedFuture(new Refused(Reason.INVALID, why));
+  /**
+   * Ends the wish that waits at this leader, whoever has asked it, with {@link Reason#CANCELLED}.
+   * One whose joint configuration or last entry is in the log cannot be ended, and goes on.
+   */
+  public void cancel() {
+    StackRoom.require();
+    runtime.members().cancel();
   }
 }

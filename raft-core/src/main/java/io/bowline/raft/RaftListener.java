@@ -46,6 +46,14 @@ public interface RaftListener {
   default void membershipChanged(Membership membership) {}
 
   /**
+   * This node's directory is no member any more, and never will be again. It serves nobody from now
+   * on, and may be closed. Told again after each start, by the first member that it meets.
+   *
+   * @param index of the first membership that does not name it
+   */
+  default void removed(long index) {}
+
+  /**
    * The node's health changed; docs/operations/health.md says after how long each trouble shows.
    *
    * @param serving whether it knows a leader, writes its log, and applies

@@ -1,6 +1,5 @@
 package io.bowline.raft;
 
-import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
@@ -16,7 +15,6 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.Foreign;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.ReplyBuffer;
-import io.bowline.raft.runtime.SnapshotBoard;
 import io.bowline.raft.threads.StackRoom;
 import io.bowline.raft.transport.Greetings;
 import java.time.Duration;
@@ -168,12 +166,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    * @return with a minute for each wish
    */
   public RaftAdmin admin() {
-    return new RaftAdmin(this, Duration.ofMinutes(1), false);
-  }
-
-  /** The host's clock. */
-  long nanoTime() {
-    return host.environment().nanoTime();
+    return new RaftAdmin(runtime);
   }
 
   /**
@@ -251,40 +244,13 @@ public final class RaftNode<C, R> implements AutoCloseable {
   public CompletableFuture<NodeStatus> status() {
     StackRoom.require();
     CompletableFuture<NodeStatus> picture = new CompletableFuture<>();
-    runtime.status(core -> picture.complete(status(core)));
+    runtime.status(
+        core ->
+            picture.complete(
+                new StatusPicture(
+                        runtime, core, host.environment().nanoTime(), config.electionTimeout())
+                    .status()));
     return picture;
-  }
-
-  private NodeStatus status(CoreStatus core) {
-    return new NodeStatus(
-        core.self(),
-        core.role(),
-        core.term(),
-        core.leader(),
-        core.last().index(),
-        core.durableIndex(),
-        core.commitIndex(),
-        runtime.lastApplied(),
-        core.effective(),
-        runtime.founding(),
-        snapshots(),
-        runtime.haltedBecause());
-  }
-
-  private SnapshotStatus snapshots() {
-    SnapshotBoard board = runtime.snapshots();
-    SnapshotBoard.Newest newest = board.newest();
-    SnapshotStatus.Newest told = null;
-    if (newest != null) {
-      long age = host.environment().nanoTime() - newest.atNanos();
-      told =
-          new SnapshotStatus.Newest(
-              newest.index(),
-              newest.bytes(),
-              Duration.ofNanos(age),
-              Duration.ofNanos(newest.tookNanos()));
-    }
-    return new SnapshotStatus(told, runtime.logBytes(), board.underWay());
   }
 
   /**

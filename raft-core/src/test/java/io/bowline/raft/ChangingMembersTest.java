@@ -58,6 +58,13 @@ class ChangingMembersTest {
     return Objects.requireNonNull(done(call).member(N4));
   }
 
+  private MemberStatus seen(NodeId id) {
+    return members.leader().status().join().members().stream()
+        .filter(one -> one.member().id().equals(id))
+        .findFirst()
+        .orElseThrow();
+  }
+
   private void hasApplied(String id, String command) {
     await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(id).contains(command));
   }
@@ -77,6 +84,19 @@ class ChangingMembersTest {
     Membership three = done(members.leader().admin().remove(gone));
 
     assertThat(three.members()).hasSize(3).noneMatch(m -> m.id().equals(gone));
+    long index = members.leader().admin().members().join().index();
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(members.node(gone.value()).status().join().removedAt()).hasValue(index));
+    assertThat(outcome(members.leader().admin().add(gone, "local:" + gone.value().substring(1))))
+        .extracting("reason")
+        .isEqualTo(Reason.REMOVED);
+    members.open(gone.value(), GroupBuilder::resume);
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(members.node(gone.value()).status().join().removedAt()).hasValue(index));
     members.close(gone.value());
     assertThat(members.anyLeaderTakes("third")).isTrue();
     hasApplied("n4", "third");
@@ -113,8 +133,10 @@ class ChangingMembersTest {
     members.open(lost, "empty", ThreeMembers.FIRST); // which the others do not know
     assertThat(members.applied(lost)).isEmpty();
 
-    assertThat(done(members.leader().admin().remove(id)).members()).hasSize(2);
-    assertThat(done(members.leader().admin().add(id, address)).members()).hasSize(3);
+    await().until(() -> seen(id).trouble().orElse("").contains("another directory"));
+    assertThat(members.leader().status().join().mayFail()).hasValue(0);
+    assertThat(done(members.leader().admin().replace(id, id, address)).members()).hasSize(3);
+    assertThat(seen(id).alive()).isTrue();
 
     assertThat(members.anyLeaderTakes("after")).isTrue();
     hasApplied(lost, "first");
@@ -141,12 +163,40 @@ class ChangingMembersTest {
             });
     assertThat(fourth(admin.promote(N4)).role()).isEqualTo(Member.Role.VOTER);
     assertThat(fourth(admin.demote(N4)).role()).isEqualTo(Member.Role.LEARNER);
-    assertThat(fourth(admin.move(N4, "local:4")).address()).isEqualTo("local:4");
+    assertThat(outcome(admin.move(N4, "local:4"))).extracting("reason").isEqualTo(Reason.UNCHANGED);
     GroupSettings fewer = new GroupSettings(60_000_000_000L, 7, 16, 0, 1);
     assertThat(done(admin.set(fewer)).settings()).isEqualTo(fewer);
     assertThat(outcome(admin.set(new GroupSettings(1, 7, 16, 0, 1))))
         .isInstanceOfSatisfying(
             Refused.class, no -> assertThat(no.message()).contains("sessionLifetime"));
+  }
+
+  @Test
+  void aLeaderShowsHowFarAMemberLags() throws Exception {
+    NodeId away = NodeId.of(members.follower());
+    await().until(() -> seen(away).lagEntries() == 0 && seen(away).applied() > 0);
+    assertThat(seen(away))
+        .extracting("alive", "lagBytes", "replication")
+        .containsExactly(true, 0L, MemberStatus.Replication.REPLICATE);
+
+    members.close(away.value());
+    assertThat(members.anyLeaderTakes("x".repeat(200_000))).isTrue();
+    await().until(() -> !seen(away).alive());
+
+    assertThat(seen(away).lagEntries()).isOne();
+    assertThat(seen(away).lagBytes()).isBetween(60_000L, 270_000L);
+    assertThat(seen(away).lastHeard()).isPresent();
+  }
+
+  @Test
+  void aWishIsCheckedBeforeItIsAsked() {
+    RaftAdmin admin = members.leader().admin();
+
+    assertThat(outcome(admin.within(Duration.ZERO).withinBytes(0).add(N4, "http://n4")).toString())
+        .contains("INVALID", "within=", "withinBytes=0", "address 'http://n4' of 'n4'");
+    assertThat(outcome(admin.change(List.of()))).extracting("reason").isEqualTo(Reason.INVALID);
+    assertThat(outcome(admin.at(99).demote(NodeId.of("n1"))))
+        .isInstanceOf(MembershipOutcome.Conflict.class);
   }
 
   @Test

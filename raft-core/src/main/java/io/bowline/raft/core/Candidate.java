@@ -19,14 +19,29 @@ import org.jspecify.annotations.Nullable;
 final class Candidate implements Role {
   private final CoreState state;
   private final long electionTimeout;
+
+  /** The leader has asked for this election: no pre-vote, and who hears that leader votes too. */
+  private final boolean isSuccessor;
+
   private long deadline;
   private boolean asksForVotes;
+  private boolean ownVoteIsDurable;
   private long votedAt;
   private byte[] votes = new byte[0];
   private long askAgainAt;
 
   Candidate(CoreState state) {
+    this(state, false);
+  }
+
+  /** After a {@link Message.TimeoutNow} (thesis §3.10). */
+  static Candidate successor(CoreState state) {
+    return new Candidate(state, true);
+  }
+
+  private Candidate(CoreState state, boolean isSuccessor) {
     this.state = state;
+    this.isSuccessor = isSuccessor;
     this.electionTimeout = state.drawElectionTimeout();
     this.deadline = state.now() + electionTimeout;
   }
@@ -35,7 +50,7 @@ final class Candidate implements Role {
   public Role begin() {
     Invariant.CANDIDATE_IS_A_VOTER.require(
         state.members.selfCampaigns(), state.term(), state.members.effectiveIndex());
-    if (!state.config.preVote()) {
+    if (isSuccessor || !state.config.preVote()) {
       askForVotes();
       return this;
     }
@@ -93,7 +108,7 @@ final class Candidate implements Role {
   private void ask(Peer peer) {
     Message ask =
         asksForVotes
-            ? new Message.RequestVote(state.self(), state.term(), state.log.last(), false)
+            ? new Message.RequestVote(state.self(), state.term(), state.log.last(), isSuccessor)
             : new Message.PreVote(state.self(), state.term() + 1, state.log.last());
     state.sendWhenBallotDurable(peer, ask);
   }
@@ -152,26 +167,23 @@ final class Candidate implements Role {
    */
   @Override
   public Role durable() {
-    if (!asksForVotes || !state.ballotIsDurable() || !record(state.selfPeer(), true)) {
+    if (!asksForVotes || !state.ballotIsDurable() || ownVoteIsDurable) {
       return this;
     }
+    ownVoteIsDurable = true;
+    record(state.selfPeer(), true);
     long ballotTook = Math.min(state.now() - votedAt, 2 * state.config.electionTimeoutNanos());
     deadline = state.now() + electionTimeout + ballotTook;
     askAgainAt = state.now() + state.config.heartbeatNanos();
     return count();
   }
 
-  /**
-   * A candidate decides by its own membership whose vote counts (identity 13); false if it is no
-   * news.
-   */
-  private boolean record(Peer voter, boolean granted) {
+  /** A candidate decides by its own membership whose vote counts, its own too (identity 13). */
+  private void record(Peer voter, boolean granted) {
     int slot = state.members.slot(voter);
-    if (slot == votes.length || votes[slot] == Quorum.YES) {
-      return false;
+    if (slot < votes.length && votes[slot] != Quorum.YES) {
+      votes[slot] = granted ? Quorum.YES : Quorum.NO;
     }
-    votes[slot] = granted ? Quorum.YES : Quorum.NO;
-    return true;
   }
 
   /** With a quorum the next round begins, and after the second one this node leads. */

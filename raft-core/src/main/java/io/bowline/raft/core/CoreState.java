@@ -6,7 +6,6 @@ import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
@@ -48,6 +47,7 @@ final class CoreState {
   private final long snapshotTime;
 
   private boolean hasLostState;
+  private long applied;
   private @Nullable Contradiction contradiction;
   private Effect.RoleChanged told;
 
@@ -61,7 +61,7 @@ final class CoreState {
     this.config = config;
     this.self = new Peer(config.self(), config.incarnation());
     this.log = new LogMetadata(log);
-    this.members = new MembershipLog(self, founding, known(snapshot, log));
+    this.members = new MembershipLog(self, founding, MembershipLog.known(snapshot, log));
     this.disk = new OwnDisk(config.electionTimeoutNanos(), this.log.lastIndex());
     this.random = random;
     this.snapshotTime = snapshot == null ? 0 : snapshot.replicatedTime();
@@ -69,23 +69,12 @@ final class CoreState {
     if (snapshot != null) {
       commitIndex = Math.max(commitIndex, snapshot.last().index());
     }
+    if ((snapshot == null ? 0 : snapshot.last().index()) < log.before().index()) {
+      members.guessed();
+    }
     members.committed(commitIndex);
     this.current = TermState.recovered(ballot.term(), ballot.votedFor());
     this.told = new Effect.RoleChanged(NodeRole.FOLLOWER, ballot.term(), null);
-  }
-
-  /** The snapshot's stands for all before it; those behind it are in the log. */
-  private static List<MembershipAt> known(@Nullable SnapshotMeta snapshot, LogShape log) {
-    if (snapshot == null || snapshot.membership().id().index() == 0) {
-      return log.memberships();
-    }
-    List<MembershipAt> known = new ArrayList<>(List.of(snapshot.membership()));
-    for (MembershipAt later : log.memberships()) {
-      if (later.id().index() > snapshot.membership().id().index()) {
-        known.add(later);
-      }
-    }
-    return known;
   }
 
   void begin(long nowNanos, List<Effect> into) {
@@ -155,8 +144,29 @@ final class CoreState {
     Invariant.COMMIT_GROWS.require(index > commitIndex, index, commitIndex);
     Invariant.COMMIT_WITHIN_LOG.require(index <= log.lastIndex(), index, log.lastIndex());
     commitIndex = index;
-    members.committed(index);
     effects.add(new Effect.Commit(index));
+    if (!members.isSettled()) {
+      MembershipAt before = members.committed();
+      members.committed(index);
+      tellCommittedUnless(before);
+    }
+  }
+
+  private void tellCommittedUnless(MembershipAt before) {
+    MembershipAt committed = members.committed();
+    if (!committed.equals(before)) {
+      streams.keepOnly(peer -> !members.isRemoved(peer));
+      effects.add(new Effect.MembershipCommitted(committed.id().index(), committed.membership()));
+    }
+  }
+
+  /** The state machine is so far. */
+  void applied(long index) {
+    applied = index;
+  }
+
+  long applied() {
+    return applied;
   }
 
   /** A leader's: replicas of older entries prove nothing (§5.4.2, Figure 8). */
@@ -247,10 +257,25 @@ final class CoreState {
     long write = logWrite(commitIndex + 1, last.index());
     log.beginBehind(last, snapshot.replicatedTime());
     effects.add(new Effect.InstallSnapshot(write, snapshot));
+    MembershipAt committed = members.committed();
     boolean changed = members.install(snapshot.membership(), commitIndex);
+    tellCommittedUnless(committed);
     commitTo(last.index());
     if (changed) {
       effects.add(new Effect.MembershipChanged(members.effectiveIndex(), members.effective()));
+    }
+  }
+
+  /** durability P6: a snapshot that says no more than the log may say who the members were. */
+  void learnMembers(SnapshotMeta snapshot) {
+    if (snapshot.last().index() >= log.terms().before().index()) {
+      Membership before = members.effective();
+      MembershipAt committed = members.committed();
+      members.learn(snapshot.membership());
+      tellCommittedUnless(committed);
+      if (!members.effective().equals(before)) {
+        effects.add(new Effect.MembershipChanged(members.effectiveIndex(), members.effective()));
+      }
     }
   }
 
@@ -288,12 +313,9 @@ final class CoreState {
     effects.add(new Effect.Send(to, message, afterWrite));
   }
 
-  void sendEntries(Effect.SendEntries entries) {
-    effects.add(entries);
-  }
-
-  void sendSnapshot(Effect.SendSnapshot part) {
-    effects.add(part);
+  /** An effect that changes nothing here, and waits for no write. */
+  void ask(Effect effect) {
+    effects.add(effect);
   }
 
   void storeSnapshot(Peer from, int replication) {
@@ -309,10 +331,6 @@ final class CoreState {
 
   void refuse(long ticket, Refusal refusal) {
     effects.add(new Effect.Refuse(ticket, refusal));
-  }
-
-  void answerChange(long ticket, MembershipOutcome outcome) {
-    effects.add(new Effect.MembersAnswered(ticket, outcome));
   }
 
   void readsReady(long ticket, long index) {

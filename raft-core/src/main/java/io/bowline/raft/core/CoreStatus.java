@@ -1,7 +1,9 @@
 package io.bowline.raft.core;
 
 import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
@@ -22,6 +24,7 @@ public record CoreStatus(
     @Nullable String unhealthy,
     long membershipIndex,
     Membership effective,
+    MembershipAt committed,
     List<Replication> peers) {
   /** Of a node that has no core yet, because its group is not founded (identity 6). */
   public static CoreStatus beforeFounding(NodeId self, Ballot ballot, Membership list) {
@@ -37,13 +40,16 @@ public record CoreStatus(
         null,
         0,
         list,
+        new MembershipAt(EntryId.ZERO, list),
         List.of());
   }
 
   /**
    * One peer as its leader sees it.
    *
-   * @param state {@code probe} or {@code replicate}
+   * @param state {@code probe}, {@code replicate} or {@code snapshot}
+   * @param condition what it has last said of itself; null if it has not answered this leader
+   * @param stranger another directory that answers under its id; null if none does
    */
   public record Replication(
       Peer to,
@@ -51,5 +57,16 @@ public record CoreStatus(
       int replication,
       long nextIndex,
       long matchIndex,
-      long inflightBytes) {}
+      long inflightBytes,
+      @Nullable Condition condition,
+      @Nullable Incarnation stranger) {}
+
+  /**
+   * What a peer has last said of itself.
+   *
+   * @param heardNanos when it was last known to be there, on the clock of the steps
+   * @param full its disk has no room (durability D-e)
+   * @param stateLost it has no whole snapshot, and waits for one (durability P6)
+   */
+  public record Condition(long heardNanos, long applied, boolean full, boolean stateLost) {}
 }

@@ -1,5 +1,6 @@
 package io.bowline.raft.core;
 
+import io.bowline.raft.model.CatchUp;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
@@ -10,6 +11,7 @@ import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +79,15 @@ public sealed interface Effect {
 
   /** The end of an {@link Input.ChangeMembers}, for its caller. */
   record MembersAnswered(long ticket, MembershipOutcome outcome) implements Effect {}
+
+  /** News of a learner for which an {@link Input.ChangeMembers} waits. */
+  record CatchingUp(long ticket, CatchUp progress) implements Effect {}
+
+  /** Dial these beside the members, in place of those before; {@link Input.Met} is the answer. */
+  record LookFor(List<Sought> nodes) implements Effect {}
+
+  /** That membership is the newest one that is known to be committed. */
+  record MembershipCommitted(long index, Membership membership) implements Effect {}
 
   /** Role, term or leader changed; says all three. */
   record RoleChanged(NodeRole role, long term, @Nullable NodeId leader) implements Effect {}

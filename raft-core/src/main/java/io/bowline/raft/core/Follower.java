@@ -113,6 +113,7 @@ final class Follower implements Role {
         state.install(in.meta());
       }
     }
+    state.learnMembers(in.meta());
     if (in.term() == state.term() && in.replication() >= state.current().followedReplication()) {
       holds(last.index(), in.replication(), in.from());
     }
@@ -188,7 +189,13 @@ final class Follower implements Role {
     }
     state.sendWhenBallotDurable(
         sender,
-        new Message.HeartbeatReply(state.self(), state.term(), beat.replication(), beat.round()));
+        new Message.HeartbeatReply(
+            state.self(),
+            state.term(),
+            beat.replication(),
+            beat.round(),
+            state.applied(),
+            !state.disk.hasRoom()));
     if (state.hasLostState()) {
       state.sendWhenBallotDurable(
           sender,
@@ -203,6 +210,13 @@ final class Follower implements Role {
     if (index > state.commitIndex()) {
       state.commitTo(index);
     }
+  }
+
+  /** thesis §3.10: the leader goes, and nobody has to wait for a timeout. */
+  Role timeoutNow() {
+    return state.members.selfVotes() && state.members.selfCampaigns() && mayCampaign()
+        ? Candidate.successor(state)
+        : this;
   }
 
   // ---- nobody speaks

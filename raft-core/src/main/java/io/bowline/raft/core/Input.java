@@ -3,6 +3,7 @@ package io.bowline.raft.core;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
@@ -21,11 +22,32 @@ public sealed interface Input {
   record Read(long ticket, int count) implements Input {}
 
   /**
-   * An operator changes the membership, of which that of {@code readIndex} was read. With {@code
-   * force} also into one that might not serve.
+   * An operator changes the membership, of which that of {@code readIndex} was read.
+   *
+   * @param force also into a configuration that might not serve
+   * @param withinNanos so long the caller waits
+   * @param withinBytes so much may be sent to a learner until it has caught up
    */
-  record ChangeMembers(long ticket, long readIndex, boolean force, List<MemberChange> changes)
+  record ChangeMembers(
+      long ticket,
+      long readIndex,
+      boolean force,
+      long withinNanos,
+      long withinBytes,
+      List<MemberChange> changes)
       implements Input {}
+
+  /** The change of the membership that waits here ends, unless its last step is in the log. */
+  record CancelChange() implements Input {}
+
+  /** That directory answers where the id is dialled, this node's own too; null: none does. */
+  record Met(NodeId id, @Nullable Directory directory) implements Input {}
+
+  /** A member has proof that this directory was removed (identity 17). */
+  record Removed() implements Input {}
+
+  /** The state machine is so far; told before a heartbeat is answered. */
+  record Applied(long index) implements Input {}
 
   /** All of the writes 1 to {@code write} are durable, in whichever file (durability O1). */
   record Durable(long write) implements Input {}

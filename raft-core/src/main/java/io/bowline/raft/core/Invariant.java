@@ -27,7 +27,7 @@ enum Invariant {
   WRITE_NUMBERS_GROW(
       "each write of the log has a higher number than those before it (durability O1)"),
   TIME_ALONG_LOG("replicated time never falls along the log (protocol 13)"),
-  CANDIDATE_IS_A_VOTER("only a voter campaigns, and only as the directory that counts (§6)"),
+  CANDIDATE_IS_A_VOTER("only a voter campaigns, or who may still be one (thesis §4.2.2)"),
   VOTES_OF_MEMBERS("as many votes are counted as there are members (§5.2)"),
   COMMITTED_MEMBERSHIP_STAYS("a committed membership is never taken back (§6)"),
   MEMBERSHIP_WITHIN_LOG("the membership in force stands in the log (§6)");

@@ -72,7 +72,9 @@ final class Leader implements Role {
   void propose(Input.Propose proposal) {
     long allowed = state.config.maxUncommittedBytes();
     long bytes = proposal.bytes() + (long) proposal.count() * Frame.HEADER_BYTES;
-    if (!state.disk.hasRoom()) {
+    if (!state.members.selfVotes()) { // its log ends here, so that its successor has all of it
+      state.refuse(proposal.ticket(), new Refusal.NotLeader());
+    } else if (!state.disk.hasRoom()) {
       state.refuse(
           proposal.ticket(), new Refusal.DiskFull("no room for another segment of the log"));
     } else if (uncommitted.bytes() > 0 && uncommitted.bytes() + bytes > allowed) {
@@ -89,14 +91,36 @@ final class Leader implements Role {
   // ---- membership
 
   void change(Input.ChangeMembers change) {
-    if (changes.ask(change, replicatedTime())) {
+    changes.ask(change, round);
+    goOnChanging();
+  }
+
+  @Override
+  public void cancelChange() {
+    changes.cancel();
+  }
+
+  @Override
+  public void met() {
+    goOnChanging();
+  }
+
+  private void goOnChanging() {
+    if (changes.goOn(replicatedTime())) {
       replicator.sendToAll();
     }
   }
 
-  /** thesis §4.2.2: a leader that does not vote any more makes room. */
+  /** thesis §4.2.2: a leader that does not vote any more makes room, and says for whom. */
   private Role next() {
-    return changes.leavesTheLeader() ? new Follower(state, null) : this;
+    if (!changes.leavesTheLeader()) {
+      return this;
+    }
+    Peer successor = replicator.successor();
+    if (successor != null) {
+      state.sendWhenBallotDurable(successor, new Message.TimeoutNow(state.self(), state.term()));
+    }
+    return new Follower(state, null);
   }
 
   // ---- replication
@@ -172,10 +196,11 @@ final class Leader implements Role {
   private void advanceCommit() {
     long agreed = replicator.agreedIndex();
     if (agreed > state.commitIndex() && agreed >= firstOwnIndex) {
+      boolean waited = changes.waitsForCommit();
       state.commitCounted(agreed);
       uncommitted.answered(agreed);
-      if (changes.committed(replicatedTime())) {
-        replicator.sendToAll();
+      if (waited) {
+        goOnChanging();
       }
     }
   }
@@ -197,10 +222,12 @@ final class Leader implements Role {
     if (reply.round() <= round && reply.round() > Math.max(0, round - ROUNDS_KEPT)) {
       long sentAt = roundSentAt[(int) (reply.round() % ROUNDS_KEPT)];
       peer.answeredRound(reply.round(), reply.replication(), sentAt, state.now());
+      peer.says(reply.applied(), reply.full());
       reads.confirmed(replicator.agreedRound());
       beatForReads();
     }
     replicator.alive(peer);
+    goOnChanging();
   }
 
   /**
@@ -250,6 +277,8 @@ final class Leader implements Role {
     if (state.now() >= nextBeatAt) {
       beat();
       replicator.sendToAll();
+      goOnChanging();
+      changes.timePassed();
     }
     return this;
   }

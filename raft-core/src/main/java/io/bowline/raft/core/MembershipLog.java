@@ -2,11 +2,14 @@ package io.bowline.raft.core;
 
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.SnapshotMeta;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Memberships by index. One is in force from when its entry is appended until truncated (§6). Votes
@@ -18,6 +21,13 @@ final class MembershipLog {
   private final List<MembershipAt> known = new ArrayList<>();
 
   private final Peer self;
+
+  /** The first one stands in for one that was lost with the snapshots (durability P6). */
+  private boolean isGuessed;
+
+  private boolean selfIsRemoved;
+  private boolean isJoint;
+  private boolean selfVotes;
   private boolean selfCampaigns;
   private boolean selfDecidesAlone;
 
@@ -26,6 +36,20 @@ final class MembershipLog {
     known.add(new MembershipAt(EntryId.ZERO, founding));
     known.addAll(later);
     changed();
+  }
+
+  /** The snapshot's stands for all before it; those behind it are in the log. */
+  static List<MembershipAt> known(@Nullable SnapshotMeta snapshot, LogShape log) {
+    if (snapshot == null || snapshot.membership().id().index() == 0) {
+      return log.memberships();
+    }
+    List<MembershipAt> known = new ArrayList<>(List.of(snapshot.membership()));
+    for (MembershipAt later : log.memberships()) {
+      if (later.id().index() > snapshot.membership().id().index()) {
+        known.add(later);
+      }
+    }
+    return known;
   }
 
   /** In force since it was appended. */
@@ -50,10 +74,34 @@ final class MembershipLog {
   boolean install(MembershipAt entry, long commitIndex) {
     Membership before = effective();
     truncate(commitIndex + 1);
+    learn(entry);
     if (entry.id().index() > effectiveIndex()) {
       append(entry);
     }
     return !effective().equals(before);
+  }
+
+  /** What stood before the log is not known: the first membership may be any older one. */
+  void guessed() {
+    isGuessed = true;
+    changed();
+  }
+
+  /**
+   * The membership of a snapshot that reaches the log: it is committed, and no later one is
+   * missing.
+   *
+   * <p>Without the rule: n1 n2 n3 have grown to five, and n1 loses its snapshots. It gets its state
+   * back from the leader and goes by the founding record, by which n1 and n2 are a majority.
+   */
+  void learn(MembershipAt entry) {
+    if (isGuessed) {
+      known.remove(0);
+      known.removeIf(older -> older.id().index() <= entry.id().index());
+      known.add(0, entry);
+      isGuessed = false;
+      changed();
+    }
   }
 
   /** Drops those from {@code first} on; the one before them is in force again. */
@@ -69,7 +117,19 @@ final class MembershipLog {
   void committed(long index) {
     while (known.size() > 1 && known.get(1).id().index() <= index) {
       known.remove(0);
+      isGuessed = false;
+      changed();
     }
+  }
+
+  /** The newest one that is known to be committed. */
+  MembershipAt committed() {
+    return known.get(0);
+  }
+
+  /** Whether two majorities have to agree. */
+  boolean isJoint() {
+    return isJoint;
   }
 
   /** Whether no membership waits for its commit. */
@@ -79,7 +139,13 @@ final class MembershipLog {
 
   /** A committed membership named it once, and the newest committed one does not (identity 14). */
   boolean isRemoved(Peer peer) {
-    return known.get(0).membership().removed().contains(peer.incarnation());
+    return committed().membership().removedAt(peer.incarnation()).isPresent();
+  }
+
+  /** Another member has such proof of this directory. */
+  void selfIsRemoved() {
+    selfIsRemoved = true;
+    changed();
   }
 
   /** The directory's position in the effective membership, or one behind the last if it is none. */
@@ -97,7 +163,17 @@ final class MembershipLog {
     return effective().names(peer);
   }
 
-  /** Only voters campaign, and only as the directory that others count. */
+  /** Whether the membership in force counts this directory. */
+  boolean selfVotes() {
+    return selfVotes;
+  }
+
+  /**
+   * Voters campaign, and who was one until a membership that may not be committed (thesis §4.2.2).
+   *
+   * <p>Without the second: n1 of n1 n2 appends that n2 is the only voter, and restarts before n2
+   * has that entry. n2 needs the vote of n1, whose log is longer; and n1 would never ask.
+   */
   boolean selfCampaigns() {
     return selfCampaigns;
   }
@@ -107,15 +183,18 @@ final class MembershipLog {
     return selfDecidesAlone;
   }
 
-  private static boolean votes(Member member) {
-    return member.role().votesIncoming() || member.role().votesOutgoing();
+  private boolean selfVotesIn(MembershipAt entry) {
+    Member member = entry.membership().member(self);
+    return member != null && member.role().votes();
   }
 
   private void changed() {
-    int slot = slot(self);
-    List<Member> members = effective().members();
-    selfCampaigns = slot < members.size() && votes(members.get(slot));
-    selfDecidesAlone = selfCampaigns && members.stream().filter(MembershipLog::votes).count() == 1;
+    isJoint = effective().isJoint();
+    selfVotes = selfVotesIn(newest());
+    boolean voted = !isSettled() && selfVotesIn(known.get(known.size() - 2));
+    selfCampaigns = (selfVotes || voted) && !isGuessed && !selfIsRemoved;
+    selfDecidesAlone =
+        selfVotes && effective().members().stream().filter(m -> m.role().votes()).count() == 1;
   }
 
   private MembershipAt newest() {

@@ -117,7 +117,8 @@ final class MessageGuard {
   static boolean speaksAsLeader(Message message) {
     return message instanceof Message.AppendEntries
         || message instanceof Message.Heartbeat
-        || message instanceof Message.SnapshotChunk;
+        || message instanceof Message.SnapshotChunk
+        || message instanceof Message.TimeoutNow;
   }
 
   private static boolean isWellFormed(Message.AppendEntries append) {

@@ -1,15 +1,39 @@
 package io.bowline.raft.core;
 
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Of which directories a connection was opened and not reset since; what was reset last. */
+/** Who answers where it is dialled, whose connection is open, and what was reset last. */
 final class PeerStreams {
   private final Set<Peer> connected = new LinkedHashSet<>();
+  private final Map<NodeId, Directory> met = new LinkedHashMap<>();
   private @Nullable Peer resetLast;
   private long resetAt;
+
+  void met(NodeId id, @Nullable Directory directory) {
+    if (directory == null) {
+      met.remove(id);
+
+    } else {
+      met.put(id, directory);
+    }
+  }
+
+  /** The directory that answers under that id; null if none does. */
+  @Nullable Directory met(NodeId id) {
+    return met.get(id);
+  }
+
+  /** Who is no member any more is not looked after. */
+  void keepOnly(Predicate<Peer> members) {
+    connected.removeIf(members.negate());
+  }
 
   void connected(Peer peer) {
     connected.add(peer);

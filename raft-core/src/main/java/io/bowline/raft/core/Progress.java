@@ -1,6 +1,7 @@
 package io.bowline.raft.core;
 
 import io.bowline.raft.model.Peer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One peer as its leader sees it (§5.3): how far it agrees, and how much is under way. The leader
@@ -68,6 +69,13 @@ final class Progress {
   private long contact;
 
   private long answeredOrOpenedAt;
+
+  /** When it was last known to be there; unlike {@link #contact}, never before it has answered. */
+  private long heardAt = Long.MIN_VALUE;
+
+  private long applied;
+  private boolean isFull;
+  private long sentBytes;
 
   Progress(Peer peer, int replication, long nextIndex, long now) {
     this.peer = peer;
@@ -167,6 +175,7 @@ final class Progress {
     // a late answer may have moved it on since, and a refusal has taken it back
     boolean isWanted = state == State.REPLICATE ? nextIndex >= asked : nextIndex == asked;
     asked = 0;
+    sentBytes += bytes;
     if (isWanted) {
       enterWindow(lastIndex, bytes, now);
       if (state == State.REPLICATE) {
@@ -216,6 +225,7 @@ final class Progress {
 
   void matched(long index, long now) {
     matchIndex = answered ? Math.max(matchIndex, index) : index;
+    heardAt = now;
     answered = true;
     patience.begin();
     if (inflight.answered(index)) {
@@ -248,17 +258,45 @@ final class Progress {
 
   /** The log ends there now: a goal that it has reached gives way to the next one. */
   void aims(long lastIndex, long now) {
-    if (matchIndex >= goal) {
+    if (reached() >= goal) {
       tookToGoal = goal == 0 ? Long.MAX_VALUE : now - goalSetAt;
       goal = lastIndex;
       goalSetAt = now;
     }
   }
 
+  /** What it has, and has applied: with a backlog it would be a leader that answers nobody. */
+  long reached() {
+    return Math.min(matchIndex, applied);
+  }
+
   /** Whether it has all, or has what there was so long ago, and is as fast as the log grows. */
   boolean isCaughtUp(long lastIndex, long now, long within) {
     return state == State.REPLICATE
-        && (matchIndex >= lastIndex || (tookToGoal <= within && now - goalSetAt <= within));
+        && !isFull
+        && (reached() >= lastIndex || (tookToGoal <= within && now - goalSetAt <= within));
+  }
+
+  /** Of entries and snapshots, by this leader. */
+  long sentBytes() {
+    return sentBytes + snapshot.storedBytes();
+  }
+
+  /** What it says of itself with its answer to a heartbeat. */
+  void says(long appliedIndex, boolean full) {
+    applied = appliedIndex;
+    isFull = full;
+  }
+
+  /** Whether it was there less than so long ago. */
+  boolean isAlive(long now, long within) {
+    return heardAt > now - within;
+  }
+
+  CoreStatus.@Nullable Condition condition(long now) {
+    return heardAt == Long.MIN_VALUE
+        ? null
+        : new CoreStatus.Condition(heardAt, applied, isFull, snapshot.isWanted(now));
   }
 
   // ---- rounds
@@ -266,6 +304,7 @@ final class Progress {
   /** An answer of an older replication shows that it lives, and confirms nothing. */
   void answeredRound(long number, int ofReplication, long sentAt, long now) {
     contact = Math.max(contact, sentAt);
+    heardAt = Math.max(heardAt, sentAt);
     answeredOrOpenedAt = now;
     if (ofReplication == replication) {
       round = Math.max(round, number);

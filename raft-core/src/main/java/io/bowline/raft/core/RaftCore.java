@@ -80,9 +80,26 @@ public final class RaftCore {
       propose(in);
     } else if (input instanceof Input.Read in) {
       read(in);
-    } else if (input instanceof Input.ChangeMembers in) {
-      change(in);
-    } else if (input instanceof Input.Compacted in) {
+    } else if (input instanceof Input.Applied in) {
+      state.applied(in.index());
+    } else if (input instanceof Input.Wake) {
+      state.woken();
+      if (!state.disk.hasFailed()) {
+        become(role.wake());
+      }
+    } else {
+      seldom(input);
+    }
+    state.saveBallot();
+    if (!state.disk.hasFailed()) {
+      state.wakeAt(role.wakeAtNanos());
+    }
+    return state.disk.durableIndex();
+  }
+
+  /** Snapshots, connections, the disk's troubles and the membership. */
+  private void seldom(Input input) {
+    if (input instanceof Input.Compacted in) {
       state.log.terms().forgetTo(in.index());
     } else if (input instanceof Input.PartSent in) {
       role.partSent(in);
@@ -97,11 +114,6 @@ public final class RaftCore {
       if (in.lost() && !(role instanceof Follower)) {
         become(new Follower(state, null)); // a node without state serves nobody
       }
-    } else if (input instanceof Input.Wake) {
-      state.woken();
-      if (!state.disk.hasFailed()) {
-        become(role.wake());
-      }
     } else if (input instanceof Input.Connected in) {
       state.streams.connected(in.peer());
       role.connected(in.peer());
@@ -113,14 +125,19 @@ public final class RaftCore {
     } else if (input instanceof Input.WriteFailed) {
       state.disk.fail(); // no promise, no vote, no commit from now on (durability D-e)
       become(new Follower(state, null));
+    } else if (input instanceof Input.ChangeMembers in) {
+      change(in);
+    } else if (input instanceof Input.CancelChange) {
+      role.cancelChange();
+    } else if (input instanceof Input.Met in) {
+      state.streams.met(in.id(), in.directory());
+      role.met();
+    } else if (input instanceof Input.Removed) {
+      state.members.selfIsRemoved();
+      become(new Follower(state, null));
     } else {
       throw new AssertionError("no rule for input " + input);
     }
-    state.saveBallot();
-    if (!state.disk.hasFailed()) {
-      state.wakeAt(role.wakeAtNanos());
-    }
-    return state.disk.durableIndex();
   }
 
   /** A picture of this node now. */
@@ -137,6 +154,7 @@ public final class RaftCore {
         state.unhealthy(),
         state.members.effectiveIndex(),
         state.members.effective(),
+        state.members.committed(),
         role instanceof Leader leader ? leader.peers() : List.of());
   }
 
@@ -144,7 +162,7 @@ public final class RaftCore {
 
   /** Figure 2, "Rules for Servers", from top to bottom. */
   private void receive(Message message, Peer sender) {
-    if (state.members.isRemoved(sender) || guard.refuses(message, sender)) {
+    if (isOfRemoved(message, sender) || guard.refuses(message, sender)) {
       return;
     }
     if (message instanceof Message.PreVote ask) { // asks about a term, claims none
@@ -174,9 +192,21 @@ public final class RaftCore {
       follow(sender).heartbeat(beat, sender);
     } else if (message instanceof Message.RequestVote ask) {
       answerVote(ask, sender);
+    } else if (message instanceof Message.TimeoutNow) {
+      become(follow(sender).timeoutNow());
     } else {
       become(role.receive(message, sender));
     }
+  }
+
+  /**
+   * identity 14; but the last word of a leader that has removed itself may come behind the proof.
+   */
+  private boolean isOfRemoved(Message message, Peer sender) {
+    return state.members.isRemoved(sender)
+        && !(message instanceof Message.TimeoutNow
+            && message.term() == state.term()
+            && sender.equals(state.current().leader()));
   }
 
   /** A message of this term's leader: a node that is no follower yet becomes one (§5.2). */
@@ -278,7 +308,9 @@ public final class RaftCore {
       NodeId other = role.leader();
       String message =
           state.self() + " does not lead" + (other == null ? "" : ", '" + other + "' does");
-      state.answerChange(change.ticket(), new Refused(Reason.NOT_LEADER, message));
+      state.ask(
+          new Effect.MembersAnswered(
+              change.ticket(), new Refused(Reason.NOT_LEADER, message, other)));
     }
   }
 

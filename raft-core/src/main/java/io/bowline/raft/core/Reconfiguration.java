@@ -1,80 +1,147 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.GroupSettings;
-import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Member.Role;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Origin;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.Removal;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of a membership that is not joint, as a function of the two, which touches what the
- * changes name and nothing else. Whoever changes the voters goes by way of a joint configuration
- * (§6), in which both the old and the new majority have to agree.
+ * The entries that lead from a membership that is not joint to the one that is wished: a function
+ * of the two. Who shall vote and is new is a learner first (thesis §4.2.1). Whoever changes the
+ * voters goes by way of a joint configuration (§6), in which the old and the new majority have to
+ * agree.
  */
 final class Reconfiguration {
   private final Membership current;
+  private final WishedMembers wished;
 
-  /** As they shall be: voters and learners. */
-  private final List<Member> wished;
-
-  private GroupSettings settings;
-  private @Nullable Refused refused;
-
-  private Reconfiguration(Membership current) {
+  private Reconfiguration(Membership current, WishedMembers wished) {
     this.current = current;
-    this.wished = new ArrayList<>(current.members());
-    this.settings = current.settings();
+    this.wished = wished;
   }
 
-  /** All changes at once, in their order. */
-  static Reconfiguration of(Membership current, List<MemberChange> changes) {
-    Reconfiguration next = new Reconfiguration(current);
-    for (MemberChange change : changes) {
-      if (next.refused == null) {
-        next.apply(change);
-      }
-    }
-    if (next.refused == null && next.wished.stream().noneMatch(m -> m.role() == Role.VOTER)) {
-      next.refuse(Reason.LAST_VOTER, "no voter would be left: add or promote another one first");
-    }
-    return next;
+  /**
+   * All changes at once, in their order.
+   *
+   * @param met which directory answers under an id
+   */
+  static Reconfiguration of(
+      Membership current, List<MemberChange> changes, Function<NodeId, @Nullable Directory> met) {
+    return new Reconfiguration(current, new WishedMembers(current, changes, met));
   }
+
+  // ---- what speaks against it
 
   /** Why nothing may be changed; null if it may. */
   @Nullable Refused refused() {
-    return refused;
+    return wished.refused();
   }
 
-  /** Whether the wish was true before. */
-  boolean changesNothing() {
-    return next().equals(current);
+  /** What nobody asks who has read this membership, for it is so already; null if there is none. */
+  @Nullable Refused mistake() {
+    return wished.mistake();
   }
 
-  /** The membership when all is done. */
-  Membership target() {
-    return finished(next());
+  /** A refusal for want of a member's word, which may come yet; null if there is none. */
+  @Nullable Refused doubt() {
+    return wished.doubt();
   }
 
-  /** What is appended first: the target itself, or a joint configuration on the way to it. */
-  Membership next() {
+  /**
+   * Who has to be met before anything follows.
+   *
+   * @param goesOn whether those that are members were added by this very wish: else another
+   *     directory may be meant
+   */
+  List<Sought> sought(boolean goesOn) {
+    return goesOn
+        ? wished.unmet()
+        : Stream.concat(wished.unmet().stream(), wished.silent().stream()).toList();
+  }
+
+  /** Whether the wish is true already. */
+  boolean isTrue() {
+    return refused() == null
+        && doubt() == null
+        && wished.unmet().isEmpty()
+        && wished.settings().equals(current.settings())
+        && wished.members().size() == current.members().size()
+        && wished.members().containsAll(current.members());
+  }
+
+  // ---- what follows
+
+  /** The voters when all is done. */
+  List<Peer> voters() {
+    return wished.members().stream()
+        .filter(m -> m.role() == Role.VOTER)
+        .map(Reconfiguration::named)
+        .toList();
+  }
+
+  /** Those of them that do not vote now. */
+  List<Peer> promoted() {
+    return voters().stream().filter(peer -> !votesNow(peer)).toList();
+  }
+
+  private boolean votesNow(Peer peer) {
+    Member member = current.member(peer);
+    return member != null && member.role() == Role.VOTER;
+  }
+
+  /** Whether some who shall vote are no members yet. */
+  boolean beginsWithLearners() {
+    return !voters().stream().allMatch(current::names);
+  }
+
+  /** Whether the voters stay as they are, so that one entry does it. */
+  boolean isOneStep() {
+    return promoted().isEmpty()
+        && voters().size()
+            == current.members().stream().filter(m -> m.role() == Role.VOTER).count();
+  }
+
+  /** What is appended at that index: learners, a joint configuration, or all that is wished. */
+  Membership next(long index, Origin origin) {
+    boolean learnersFirst = beginsWithLearners();
+    List<Member> members = learnersFirst ? withLearners() : towardsWished();
+    GroupSettings settings = learnersFirst ? current.settings() : wished.settings();
+    return new Membership(members, settings, removed(current, members, index), origin);
+  }
+
+  /** A learner under the id of a new directory was an earlier attempt, and makes room. */
+  private List<Member> withLearners() {
+    List<Member> members = new ArrayList<>(current.members());
+    for (Member after : wished.members()) {
+      if (after.role() == Role.VOTER && !current.names(named(after))) {
+        members.removeIf(other -> other.id().equals(after.id()) && other.role() == Role.LEARNER);
+        members.add(after.as(Role.LEARNER));
+      }
+    }
+    return members;
+  }
+
+  private List<Member> towardsWished() {
     List<Member> members = new ArrayList<>();
     for (Member before : current.members()) {
-      boolean isVoter = before.role() == Role.VOTER;
-      Member after = in(wished, before);
-      if (after == null) {
-        if (isVoter) {
-          members.add(before.as(Role.LEAVING));
-        }
-      } else if (isVoter && after.role() == Role.LEARNER) {
+      if (before.role() == Role.VOTER && !names(wished.members(), before)) {
+        members.add(before.as(Role.LEAVING));
+      }
+    }
+    for (Member after : wished.members()) {
+      boolean isVoter = votesNow(named(after));
+      if (isVoter && after.role() == Role.LEARNER) {
         members.add(after.as(Role.DEMOTING));
       } else if (!isVoter && after.role() == Role.VOTER) {
         members.add(after.as(Role.JOINING));
@@ -82,27 +149,37 @@ final class Reconfiguration {
         members.add(after);
       }
     }
-    for (Member after : wished) {
-      if (in(current.members(), after) == null) {
-        members.add(after.role() == Role.VOTER ? after.as(Role.JOINING) : after);
-      }
-    }
-    return new Membership(members, settings, removedBy(members));
+    return members;
   }
 
-  /** What follows a joint configuration: its incoming voters decide alone (§6). */
-  static Membership finished(Membership joint) {
+  /** What follows a joint configuration, at that index: its incoming voters decide alone (§6). */
+  static Membership finished(Membership joint, long index) {
     List<Member> members = new ArrayList<>();
-    List<Incarnation> removed = new ArrayList<>(joint.removed());
     for (Member member : joint.members()) {
       switch (member.role()) {
         case VOTER, LEARNER -> members.add(member);
         case JOINING -> members.add(member.as(Role.VOTER));
         case DEMOTING -> members.add(member.as(Role.LEARNER));
-        case LEAVING -> removed.add(named(member).incarnation());
+        case LEAVING -> {}
       }
     }
-    return new Membership(members, joint.settings(), removed);
+    Origin last = new Origin(joint.origin().readIndex(), joint.origin().wish(), true);
+    return new Membership(members, joint.settings(), removed(joint, members, index), last);
+  }
+
+  /** identity 17: who is named no more stands in the record. */
+  private static List<Removal> removed(Membership before, List<Member> after, long index) {
+    List<Removal> removed = new ArrayList<>(before.removed());
+    for (Member member : before.members()) {
+      if (!names(after, member)) {
+        removed.add(new Removal(named(member).incarnation(), index));
+      }
+    }
+    return removed;
+  }
+
+  private static boolean names(List<Member> members, Member wanted) {
+    return members.stream().anyMatch(member -> member.is(named(wanted)));
   }
 
   private static Peer named(Member member) {
@@ -111,180 +188,5 @@ final class Reconfiguration {
       throw new IllegalArgumentException("a founded group's member has no directory: " + member);
     }
     return peer;
-  }
-
-  /** identity 17: those that are gone at once stand in the record. */
-  private List<Incarnation> removedBy(List<Member> members) {
-    List<Incarnation> removed = new ArrayList<>(current.removed());
-    for (Member before : current.members()) {
-      if (in(members, before) == null) {
-        removed.add(named(before).incarnation());
-      }
-    }
-    return removed;
-  }
-
-  private static @Nullable Member in(List<Member> members, Member wanted) {
-    for (Member member : members) {
-      if (member.is(named(wanted))) {
-        return member;
-      }
-    }
-    return null;
-  }
-
-  // ---- one change
-
-  private void apply(MemberChange change) {
-    if (change instanceof MemberChange.AddLearner add) {
-      add(add);
-    } else if (change instanceof MemberChange.Promote promote) {
-      change(promote.member(), member -> member.as(Role.VOTER));
-    } else if (change instanceof MemberChange.Demote demote) {
-      change(demote.member(), member -> member.as(Role.LEARNER));
-    } else if (change instanceof MemberChange.Remove remove) {
-      remove(remove.member());
-    } else if (change instanceof MemberChange.Move move) {
-      move(move);
-    } else if (change instanceof MemberChange.Describe as) {
-      describe(as);
-    } else if (change instanceof MemberChange.Settings to) {
-      set(to.settings());
-    } else if (change instanceof MemberChange.Unknown of) {
-      refuse(Reason.UNKNOWN_MEMBER, "'" + of.id() + "' is no member of " + names());
-    } else {
-      throw new AssertionError("no rule for change " + change);
-    }
-  }
-
-  private interface Edit {
-    Member of(Member member);
-  }
-
-  private void change(Peer peer, Edit edit) {
-    for (int i = 0; i < wished.size(); i++) {
-      if (wished.get(i).is(peer)) {
-        wished.set(i, edit.of(wished.get(i)));
-        return;
-      }
-    }
-    refuse(Reason.UNKNOWN_MEMBER, peer + " is no member of " + names());
-  }
-
-  private void add(MemberChange.AddLearner add) {
-    Peer peer = add.member();
-    if (current.removed().contains(peer.incarnation())) {
-      refuse(Reason.REMOVED, peer + " was a member and was removed: give it a new directory");
-      return;
-    }
-    for (Member member : wished) {
-      if (member.is(peer) && member.address().equals(add.address())) {
-        return; // it is there, in whichever role
-      }
-      if (member.id().equals(peer.id())) {
-        refuse(
-            Reason.ID_TAKEN,
-            "'"
-                + peer.id()
-                + "' is "
-                + member.peer()
-                + " at "
-                + member.address()
-                + ", not "
-                + peer
-                + " at "
-                + add.address()
-                + ": remove it first, or move it");
-        return;
-      }
-    }
-    if (isTaken(add.address(), peer)) {
-      return;
-    }
-    if (wished.size() >= Membership.MAX_MEMBERS) {
-      refuse(Reason.TOO_MANY, "there are " + wished.size() + " members: remove one first");
-    } else if (add.featureLevel() < settings.featureLevel()) {
-      refuse(
-          Reason.TOO_OLD,
-          peer.id()
-              + " reads feature level "
-              + add.featureLevel()
-              + ", and the group is at level "
-              + settings.featureLevel()
-              + ": install a newer version there");
-    } else {
-      wished.add(
-          new Member(
-              peer.id(), peer.incarnation(), add.address(), Role.LEARNER, 0, add.featureLevel()));
-    }
-  }
-
-  /** Two directories of one id may share their address, two ids may not. */
-  private boolean isTaken(String address, Peer by) {
-    for (Member member : wished) {
-      if (member.address().equals(address) && !member.id().equals(by.id())) {
-        refuse(Reason.ADDRESS_TAKEN, "'" + member.id() + "' is at " + address);
-        return true;
-      }
-    }
-    return false;
-  }
-
-  private void remove(Peer peer) {
-    if (!wished.removeIf(member -> member.is(peer))
-        && !current.removed().contains(peer.incarnation())) {
-      refuse(Reason.UNKNOWN_MEMBER, peer + " is no member of " + names());
-    }
-  }
-
-  private void move(MemberChange.Move move) {
-    if (!isTaken(move.address(), move.member())) {
-      change(move.member(), member -> member.at(move.address()));
-    }
-  }
-
-  private void describe(MemberChange.Describe as) {
-    try {
-      change(as.member(), member -> member.described(as.priority(), as.attributes()));
-    } catch (IllegalArgumentException e) {
-      refuse(Reason.INVALID, String.valueOf(e.getMessage()));
-    }
-  }
-
-  private void set(GroupSettings next) {
-    try {
-      Problems problems = new Problems("the group's settings");
-      next.check(problems);
-      problems.throwIfAny();
-    } catch (ConfigException e) {
-      refuse(Reason.INVALID, String.valueOf(e.getMessage()));
-      return;
-    }
-    if (next.featureLevel() < settings.featureLevel()) {
-      refuse(Reason.INVALID, "feature level " + settings.featureLevel() + " is never lowered");
-      return;
-    }
-    for (Member member : wished) {
-      if (member.featureLevel() < next.featureLevel()) {
-        refuse(
-            Reason.TOO_OLD,
-            member.id()
-                + " reads feature level "
-                + member.featureLevel()
-                + ", not "
-                + next.featureLevel()
-                + ": install a newer version there first");
-        return;
-      }
-    }
-    settings = next;
-  }
-
-  private String names() {
-    return current.members().stream().map(Member::id).toList().toString();
-  }
-
-  private void refuse(Reason reason, String message) {
-    refused = new Refused(reason, message);
   }
 }

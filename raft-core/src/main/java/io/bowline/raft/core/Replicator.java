@@ -2,6 +2,7 @@ package io.bowline.raft.core;
 
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
@@ -126,7 +127,7 @@ final class Replicator {
     if (part.maySend(state.now())) {
       part.ask();
       long behind = state.log.terms().before().index();
-      state.sendSnapshot(
+      state.ask(
           new Effect.SendSnapshot(
               peer.peer(),
               state.term(),
@@ -153,7 +154,7 @@ final class Replicator {
       state.sendWhenBallotDurable(peer.peer(), probe);
     } else {
       peer.ask();
-      state.sendEntries(
+      state.ask(
           new Effect.SendEntries(
               peer.peer(),
               state.term(),
@@ -230,10 +231,12 @@ final class Replicator {
 
   // ---- what a change of the membership asks
 
-  /** Whether it has answered a round of the last election timeout. */
+  /** Whether it has answered in the last election timeout, or is this node. */
   boolean isAlive(Peer directory) {
     Progress peer = peer(directory);
-    return peer != null && state.now() - peer.contact() < state.config.electionTimeoutNanos();
+    return peer == null
+        ? directory.equals(state.selfPeer())
+        : peer.isAlive(state.now(), state.config.electionTimeoutNanos());
   }
 
   /** thesis §4.2.1: it would not hold up a majority that needs it. */
@@ -242,6 +245,26 @@ final class Replicator {
     return peer != null
         && isAlive(directory)
         && peer.isCaughtUp(state.log.lastIndex(), state.now(), state.config.electionTimeoutNanos());
+  }
+
+  /** The voter that has most of the log, of those the most preferred; null if there is none. */
+  @Nullable Peer successor() {
+    List<Member> members = state.members.effective().members();
+    Progress best = null;
+    int preference = 0;
+    for (int i = 0; i < slots.length; i++) {
+      Progress peer = slots[i];
+      int priority = members.get(i).priority();
+      if (peer != null
+          && members.get(i).role().votes()
+          && (best == null
+              || peer.matchIndex() > best.matchIndex()
+              || (peer.matchIndex() == best.matchIndex() && priority > preference))) {
+        best = peer;
+        preference = priority;
+      }
+    }
+    return best == null ? null : best.peer();
   }
 
   // ---- what a quorum has reached; this node counts itself by what is durable and whole
@@ -274,6 +297,13 @@ final class Replicator {
     return Quorum.agreedIndex(state.members.effective(), values);
   }
 
+  private @Nullable Incarnation stranger(Peer peer) {
+    Directory there = state.streams.met(peer.id());
+    return there == null || there.incarnation().equals(peer.incarnation())
+        ? null
+        : there.incarnation();
+  }
+
   List<CoreStatus.Replication> status() {
     List<CoreStatus.Replication> peers = new ArrayList<>();
     for (Progress peer : slots) {
@@ -285,7 +315,9 @@ final class Replicator {
                 peer.replication(),
                 peer.nextIndex(),
                 peer.matchIndex(),
-                peer.inflightBytes()));
+                peer.inflightBytes(),
+                peer.condition(state.now()),
+                stranger(peer.peer())));
       }
     }
     return peers;

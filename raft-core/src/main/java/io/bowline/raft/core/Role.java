@@ -51,6 +51,11 @@ sealed interface Role permits Follower, Candidate, Leader {
 
   default void connected(Peer peer) {}
 
+  /** Another directory answers under some id, or none any more. */
+  default void met() {}
+
+  default void cancelChange() {}
+
   default void sent(Input.Sent sent) {}
 
   default void partSent(Input.PartSent part) {}

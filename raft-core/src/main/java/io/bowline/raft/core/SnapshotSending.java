@@ -12,6 +12,9 @@ final class SnapshotSending {
   private @Nullable SnapshotId id;
   private long offset;
 
+  /** Of all snapshots that went to this peer. */
+  private long storedBytes;
+
   /** Whose part went out last. */
   private @Nullable SnapshotId sent;
 
@@ -40,6 +43,10 @@ final class SnapshotSending {
   /** So much of it is there. */
   long offset() {
     return offset;
+  }
+
+  long storedBytes() {
+    return storedBytes;
   }
 
   // ---- whether the peer has asked for one
@@ -88,6 +95,7 @@ final class SnapshotSending {
    */
   void has(SnapshotId of, long upTo) {
     if (of.equals(sent) && (!of.equals(id) || upTo != offset)) {
+      storedBytes += of.equals(id) ? Math.max(0, upTo - offset) : upTo;
       id = of;
       offset = upTo;
       waits = false;

@@ -182,6 +182,7 @@ public class Founder {
             durable,
             state.listHash(),
             state.featureLevel(),
+            state.applicationLevel(),
             state.address());
     List<Act> acts = new ArrayList<>();
     if (durable.isComplete() && durable.record() != null) {

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
  *     sixteenth before its next command
  * @param leaseBoundNanos the longest lease a leader may ask for; 0 allows none
  * @param featureLevel the format that entries may use
+ * @param applicationLevel the application's own: what its commands may use; from 1
  */
 public record GroupSettings(
     long sessionLifetimeNanos,
@@ -22,11 +23,30 @@ public record GroupSettings(
     int maxRepliesPerSession,
     long maxReplyBytes,
     long leaseBoundNanos,
-    int featureLevel) {
+    int featureLevel,
+    int applicationLevel) {
   /** The default of {@code maxReplyBytes}: 64 MiB. */
   public static final long DEFAULT_REPLY_BYTES = 64L << 20;
 
-  /** With the default bound on the bytes of replies. */
+  /** At the first application level. */
+  public GroupSettings(
+      long sessionLifetimeNanos,
+      int maxSessions,
+      int maxRepliesPerSession,
+      long maxReplyBytes,
+      long leaseBoundNanos,
+      int featureLevel) {
+    this(
+        sessionLifetimeNanos,
+        maxSessions,
+        maxRepliesPerSession,
+        maxReplyBytes,
+        leaseBoundNanos,
+        featureLevel,
+        1);
+  }
+
+  /** The same with the default bound on the bytes of replies. */
   public GroupSettings(
       long sessionLifetimeNanos,
       int maxSessions,
@@ -55,6 +75,7 @@ public record GroupSettings(
     problems.within(
         "leaseBound", Duration.ofNanos(leaseBoundNanos), Duration.ZERO, Duration.ofMinutes(1));
     problems.within("featureLevel", featureLevel, 1, Membership.FEATURE_LEVEL);
+    problems.within("applicationLevel", applicationLevel, 1, Integer.MAX_VALUE);
   }
 
   /** Whether a table of sessions can work by them at all; others come in no entry. */
@@ -64,7 +85,8 @@ public record GroupSettings(
         && maxRepliesPerSession > 0
         && maxReplyBytes > 0
         && leaseBoundNanos >= 0
-        && featureLevel > 0;
+        && featureLevel > 0
+        && applicationLevel > 0;
   }
 
   /** One hour, 10,000 sessions, 4,096 replies each and 64 MiB of them in all, no leases. */
@@ -74,12 +96,18 @@ public record GroupSettings(
 
   /** The same with another format. */
   public GroupSettings withFeatureLevel(int level) {
+    return withLevels(level, applicationLevel);
+  }
+
+  /** The same at other levels. */
+  public GroupSettings withLevels(int features, int application) {
     return new GroupSettings(
         sessionLifetimeNanos,
         maxSessions,
         maxRepliesPerSession,
         maxReplyBytes,
         leaseBoundNanos,
-        level);
+        features,
+        application);
   }
 }

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param role what it counts for
  * @param priority higher is preferred as leader; 0 is neutral
  * @param featureLevel the newest format that it can read
+ * @param applicationLevel the newest level of the application's own that it knows
  * @param attributes what its operator wants others to know of it, a zone or an HTTP address: at
  *     most {@link #MAX_ATTRIBUTES}, each of at most {@link #MAX_ATTRIBUTE_BYTES} bytes of UTF-8
  */
@@ -24,6 +25,7 @@ public record Member(
     Role role,
     int priority,
     int featureLevel,
+    int applicationLevel,
     List<String> attributes) {
   /** So many attributes has a member at most. */
   public static final int MAX_ATTRIBUTES = 16;
@@ -78,6 +80,11 @@ public record Member(
       return this == VOTER || this == LEAVING || this == DEMOTING;
     }
 
+    /** Counted in one of the majorities at least. */
+    public boolean votes() {
+      return this != LEARNER;
+    }
+
     /** Whether this role occurs in a joint configuration only. */
     public boolean isJoint() {
       return this == JOINING || this == LEAVING || this == DEMOTING;
@@ -111,7 +118,19 @@ public record Member(
     }
   }
 
-  /** A member without attributes. */
+  /** A member at the first application level. */
+  public Member(
+      NodeId id,
+      @Nullable Incarnation incarnation,
+      String address,
+      Role role,
+      int priority,
+      int featureLevel,
+      List<String> attributes) {
+    this(id, incarnation, address, role, priority, featureLevel, 1, attributes);
+  }
+
+  /** The same without attributes. */
   public Member(
       NodeId id,
       @Nullable Incarnation incarnation,
@@ -139,21 +158,30 @@ public record Member(
 
   /** The same member, named. */
   public Member named(Incarnation heard) {
-    return new Member(id, heard, address, role, priority, featureLevel, attributes);
+    return new Member(
+        id, heard, address, role, priority, featureLevel, applicationLevel, attributes);
   }
 
   /** The same member in another role. */
   public Member as(Role next) {
-    return new Member(id, incarnation, address, next, priority, featureLevel, attributes);
+    return new Member(
+        id, incarnation, address, next, priority, featureLevel, applicationLevel, attributes);
   }
 
   /** The same member at another address. */
   public Member at(String place) {
-    return new Member(id, incarnation, place, role, priority, featureLevel, attributes);
+    return new Member(
+        id, incarnation, place, role, priority, featureLevel, applicationLevel, attributes);
   }
 
   /** The same member, described anew. */
   public Member described(int preference, List<String> told) {
-    return new Member(id, incarnation, address, role, preference, featureLevel, told);
+    return new Member(
+        id, incarnation, address, role, preference, featureLevel, applicationLevel, told);
+  }
+
+  /** The same member, able to do what those levels allow. */
+  public Member able(int features, int application) {
+    return new Member(id, incarnation, address, role, priority, features, application, attributes);
   }
 }

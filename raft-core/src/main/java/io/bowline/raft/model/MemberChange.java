@@ -7,34 +7,44 @@ import java.util.List;
  * the configuration, so that no state lies between them (§6).
  */
 public sealed interface MemberChange {
-  /**
-   * A new member: it receives entries, and does not count before it is promoted (thesis §4.2.1).
-   */
-  record AddLearner(Peer member, String address, int featureLevel) implements MemberChange {}
+  /** A new voter: it is a learner until it has caught up (thesis §4.2.1). */
+  record AddVoter(NodeId id, String address) implements MemberChange {}
 
-  /** A learner becomes a voter. */
-  record Promote(Peer member) implements MemberChange {}
+  /** A new member that receives entries and does not count. */
+  record AddLearner(NodeId id, String address) implements MemberChange {}
+
+  /** A learner becomes a voter, once it has caught up. */
+  record Promote(NodeId id) implements MemberChange {}
 
   /** A voter becomes a learner. */
-  record Demote(Peer member) implements MemberChange {}
+  record Demote(NodeId id) implements MemberChange {}
 
-  /** It is no member any more; this directory never will be again (identity 17). */
-  record Remove(Peer member) implements MemberChange {}
+  /** A voter is no member any more; its directory never will be again (identity 17). */
+  record Remove(NodeId id) implements MemberChange {}
+
+  /** The same of a learner. */
+  record RemoveLearner(NodeId id) implements MemberChange {}
+
+  /** A new directory takes the place and role of a member, also under its id (identity 18). */
+  record Replace(NodeId old, NodeId id, String address) implements MemberChange {}
 
   /** The member is found at that address from now on. */
-  record Move(Peer member, String address) implements MemberChange {}
+  record Move(NodeId id, String address) implements MemberChange {}
 
   /** Another priority and other attributes of the member; see {@link Member}. */
-  record Describe(Peer member, int priority, List<String> attributes) implements MemberChange {
+  record Describe(NodeId id, int priority, List<String> attributes) implements MemberChange {
     /** Keeps the attributes. */
     public Describe {
       attributes = List.copyOf(attributes);
     }
   }
 
-  /** A change of who is no member, to be refused like any other one. */
-  record Unknown(NodeId id) implements MemberChange {}
-
-  /** Other settings of the whole group. */
+  /** Other bounds of sessions and leases; the levels in them are not looked at. */
   record Settings(GroupSettings settings) implements MemberChange {}
+
+  /** From this entry on the library may write what that level allows. */
+  record RaiseFeatureLevel(int level) implements MemberChange {}
+
+  /** From this entry on the application may do what that level of its own allows. */
+  record RaiseApplicationLevel(int level) implements MemberChange {}
 }

@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +18,10 @@ import org.jspecify.annotations.Nullable;
  * @param settings what is the same for all
  * @param removed the last {@link #MAX_REMOVED} directories that were members and are none any more,
  *     oldest first: none of them is ever named again (identity 17)
+ * @param origin the wish of which it is a step
  */
-public record Membership(List<Member> members, GroupSettings settings, List<Incarnation> removed) {
+public record Membership(
+    List<Member> members, GroupSettings settings, List<Removal> removed, Origin origin) {
   /** The newest format that this library reads and writes. */
   public static final int FEATURE_LEVEL = 1;
 
@@ -59,7 +62,7 @@ public record Membership(List<Member> members, GroupSettings settings, List<Inca
 
   /** A membership by which nobody was removed yet. */
   public Membership(List<Member> members, GroupSettings settings) {
-    this(members, settings, List.of());
+    this(members, settings, List.of(), Origin.NONE);
   }
 
   /** Two directories of one id, of which at most one is counted in each majority (identity 18). */
@@ -110,7 +113,18 @@ public record Membership(List<Member> members, GroupSettings settings, List<Inca
     return new Membership(
         members.stream().map(m -> m.id().equals(id) ? m.named(directory) : m).toList(),
         settings,
-        removed);
+        removed,
+        origin);
+  }
+
+  /** The index that removed that directory; empty if none did, as far as it is remembered. */
+  public OptionalLong removedAt(Incarnation directory) {
+    for (int i = 0; i < removed.size(); i++) {
+      if (removed.get(i).incarnation().equals(directory)) {
+        return OptionalLong.of(removed.get(i).index());
+      }
+    }
+    return OptionalLong.empty();
   }
 
   /** Whether it names that very directory: only such a one counts (identity 13). */
@@ -125,7 +139,7 @@ public record Membership(List<Member> members, GroupSettings settings, List<Inca
   public long listHash() {
     List<Member> bare =
         members.stream().map(m -> new Member(m.id(), null, "", m.role(), m.priority(), 1)).toList();
-    return FoundingId.of(new Membership(bare, settings.withFeatureLevel(1))).high();
+    return FoundingId.of(new Membership(bare, settings.withLevels(1, 1))).high();
   }
 
   /** CRC32C of the encoded form: a handshake compares the initial lists by it. */
@@ -137,9 +151,10 @@ public record Membership(List<Member> members, GroupSettings settings, List<Inca
 
   /** The payload of a membership entry (docs/design/log-format.md). */
   public byte[] encode() {
-    int size = 4 + 8 + 4 + 4 + 8 + 8 + 4 + 1 + 16 * removed.size();
+    int size = 4 + 8 + 4 + 4 + 8 + 8 + 4 + 4 + 1 + 24 * removed.size() + 8 + 8 + 1;
     for (Member member : members) {
-      size += 3 + utf8(member.id().value()).length + utf8(member.address()).length + 1 + 16 + 1 + 8;
+      size +=
+          3 + utf8(member.id().value()).length + utf8(member.address()).length + 1 + 16 + 1 + 12;
       size += 1 + member.attributes().stream().mapToInt(a -> 1 + utf8(a).length).sum();
     }
     ByteBuffer out = ByteBuffer.allocate(size).order(ByteOrder.LITTLE_ENDIAN);
@@ -147,6 +162,7 @@ public record Membership(List<Member> members, GroupSettings settings, List<Inca
     out.putLong(settings.sessionLifetimeNanos()).putInt(settings.maxSessions());
     out.putInt(settings.maxRepliesPerSession()).putLong(settings.maxReplyBytes());
     out.putLong(settings.leaseBoundNanos()).putInt(settings.featureLevel());
+    out.putInt(settings.applicationLevel());
     for (Member member : members) {
       byte[] id = utf8(member.id().value());
       byte[] address = utf8(member.address());
@@ -156,7 +172,7 @@ public record Membership(List<Member> members, GroupSettings settings, List<Inca
       out.putLong(incarnation == null ? 0 : incarnation.high());
       out.putLong(incarnation == null ? 0 : incarnation.low());
       out.put(member.role().code()).putInt(member.priority());
-      out.putInt(member.featureLevel());
+      out.putInt(member.featureLevel()).putInt(member.applicationLevel());
       out.put((byte) member.attributes().size());
       for (String attribute : member.attributes()) {
         byte[] text = utf8(attribute);
@@ -164,7 +180,12 @@ public record Membership(List<Member> members, GroupSettings settings, List<Inca
       }
     }
     out.put((byte) removed.size());
-    removed.forEach(gone -> out.putLong(gone.high()).putLong(gone.low()));
+    for (Removal gone : removed) {
+      out.putLong(gone.incarnation().high())
+          .putLong(gone.incarnation().low())
+          .putLong(gone.index());
+    }
+    out.putLong(origin.readIndex()).putLong(origin.wish()).put((byte) (origin.done() ? 1 : 0));
     return out.array();
   }
 
@@ -179,7 +200,13 @@ public record Membership(List<Member> members, GroupSettings settings, List<Inca
       int count = in.getShort();
       GroupSettings settings =
           new GroupSettings(
-              in.getLong(), in.getInt(), in.getInt(), in.getLong(), in.getLong(), in.getInt());
+              in.getLong(),
+              in.getInt(),
+              in.getInt(),
+              in.getLong(),
+              in.getLong(),
+              in.getInt(),
+              in.getInt());
       if (!settings.areUsable()) {
         throw new IllegalArgumentException("a membership entry holds " + settings);
       }
@@ -197,9 +224,12 @@ public record Membership(List<Member> members, GroupSettings settings, List<Inca
                 Member.Role.of(in.get()),
                 in.getInt(),
                 in.getInt(),
+                in.getInt(),
                 attributes(in)));
       }
-      return new Membership(members, settings, removed(in));
+      List<Removal> removed = removed(in);
+      return new Membership(
+          members, settings, removed, new Origin(in.getLong(), in.getLong(), in.get() == 1));
     } catch (java.nio.BufferUnderflowException | IndexOutOfBoundsException e) {
       throw new IllegalArgumentException("a membership entry ends too early", e);
     }
@@ -214,11 +244,11 @@ public record Membership(List<Member> members, GroupSettings settings, List<Inca
     return attributes;
   }
 
-  private static List<Incarnation> removed(ByteBuffer in) {
-    List<Incarnation> removed = new ArrayList<>();
+  private static List<Removal> removed(ByteBuffer in) {
+    List<Removal> removed = new ArrayList<>();
     int count = in.get();
     for (int i = 0; i < count; i++) {
-      removed.add(new Incarnation(in.getLong(), in.getLong()));
+      removed.add(new Removal(new Incarnation(in.getLong(), in.getLong()), in.getLong()));
     }
     return removed;
   }

@@ -95,6 +95,21 @@ public sealed interface Message {
       NodeId from, long term, int replication, long round, long commit, long leaseNanos)
       implements Message {}
 
-  /** An answer to {@link Heartbeat}; waits for the ballot of its term only (durability O4). */
-  record HeartbeatReply(NodeId from, long term, int replication, long round) implements Message {}
+  /**
+   * An answer to {@link Heartbeat}; waits for the ballot of its term only (durability O4).
+   *
+   * @param applied the last index whose effect is in its state machine
+   * @param full whether its disk has no room, so that it takes no entries (durability D-e)
+   */
+  record HeartbeatReply(
+      NodeId from, long term, int replication, long round, long applied, boolean full)
+      implements Message {
+    /** Of a node that has room, and has applied nothing. */
+    public HeartbeatReply(NodeId from, long term, int replication, long round) {
+      this(from, term, replication, round, 0, false);
+    }
+  }
+
+  /** The leader goes, and this voter has all of its log: it campaigns at once (thesis §3.10). */
+  record TimeoutNow(NodeId from, long term) implements Message {}
 }

@@ -25,7 +25,7 @@ final class MessageCheck {
     } else if (message instanceof Message.Heartbeat beat) {
       return ofReplication(beat.replication(), beat.round(), beat.commit(), beat.leaseNanos());
     } else if (message instanceof Message.HeartbeatReply reply) {
-      return ofReplication(reply.replication(), reply.round());
+      return ofReplication(reply.replication(), reply.round(), reply.applied());
     } else if (message instanceof Message.SnapshotReply reply) {
       return ofReplication(reply.replication(), reply.offset());
     } else if (message instanceof Message.StateLostReply reply) {
@@ -33,7 +33,7 @@ final class MessageCheck {
     } else if (message instanceof Message.SnapshotChunk chunk) {
       return ofChunk(chunk);
     }
-    return null; // votes say yes or no
+    return null; // votes say yes or no, TimeoutNow nothing
   }
 
   private static @Nullable String ofLast(EntryId last, long term) {

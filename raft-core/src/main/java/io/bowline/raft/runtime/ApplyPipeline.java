@@ -2,6 +2,7 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.storage.RaftStorage;
@@ -68,8 +69,8 @@ final class ApplyPipeline extends Actor {
   }
 
   /** Once, before anything else: the state begins with the newest snapshot, if there is one. */
-  void begin() {
-    state.begin();
+  void begin(Membership founding) {
+    state.begin(founding);
     SnapshotMeta held = state.held();
     if (held != null) {
       restored(held);

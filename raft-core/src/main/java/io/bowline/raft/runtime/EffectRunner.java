@@ -118,6 +118,12 @@ final class EffectRunner {
       listener.membershipChanged(change);
     } else if (effect instanceof Effect.MembersAnswered answer) {
       listener.membersAnswered(answer);
+    } else if (effect instanceof Effect.MembershipCommitted committed) {
+      listener.membershipCommitted(committed);
+    } else if (effect instanceof Effect.CatchingUp news) {
+      listener.catchingUp(news);
+    } else if (effect instanceof Effect.LookFor sought) {
+      listener.lookFor(sought.nodes());
     } else if (effect instanceof Effect.Reset reset) {
       listener.reset(reset);
     } else if (effect instanceof Effect.Unhealthy unhealthy) {

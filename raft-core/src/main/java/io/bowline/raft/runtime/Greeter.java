@@ -4,6 +4,7 @@ import io.bowline.raft.founding.Act;
 import io.bowline.raft.founding.Founder;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.StartPair;
@@ -15,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -33,8 +35,11 @@ final class Greeter {
     /** What the founding wants done beside greeting and refusing. */
     void act(Act act);
 
-    /** A directory is there that only a membership can bring in (identity 16); null: gone. */
-    void joins(NodeId id, @Nullable DirectoryState theirs);
+    /** That directory answers where the id is dialled, and is or could be a member; null: gone. */
+    void met(NodeId id, @Nullable DirectoryState theirs);
+
+    /** A member says that the membership at that index has removed this directory. */
+    void removed(long index);
 
     /** Messages pass on a link for entries that this node has dialled. */
     void connected(Peer peer);
@@ -46,27 +51,6 @@ final class Greeter {
     void refused(NodeId peer, String reason);
   }
 
-  /** The words on one link. */
-  private static final class Talk {
-    final GroupLink link;
-
-    /** Of the dialler's newest hello there. */
-    long number;
-
-    /** Whether that hello, or the answer to it, said that this node is complete. */
-    boolean saidComplete;
-
-    /** What the other side says of itself. */
-    @Nullable DirectoryState theirs;
-
-    /** What the other side was told to be remembered of it. */
-    @Nullable StartPair told;
-
-    Talk(GroupLink link) {
-      this.link = link;
-    }
-  }
-
   private final GroupId group;
   private final RaftStorage storage;
   private final Founder founder;
@@ -74,6 +58,9 @@ final class Greeter {
   private final Predicate<Incarnation> names;
   private final Listener listener;
   private final Map<GroupLink, Talk> talks = new LinkedHashMap<>();
+
+  /** The newest one that is known to be committed; null before there is a core. */
+  private @Nullable Membership committed;
 
   /** {@code names} says whether the membership in force names a directory. */
   Greeter(
@@ -137,6 +124,23 @@ final class Greeter {
     }
   }
 
+  /** Whom it has removed is told so, now or when it dials (identity 17). */
+  void committed(Membership membership) {
+    committed = membership;
+    List.copyOf(talks.values()).forEach(this::tellsRemoved);
+  }
+
+  private boolean tellsRemoved(Talk talk) {
+    DirectoryState theirs = talk.theirs;
+    if (committed == null || theirs == null || talk.link.isDialled()) {
+      return false;
+    }
+    OptionalLong index = committed.removedAt(theirs.incarnation());
+    index.ifPresent(
+        at -> say(talk, new GroupWord.Removed(group, talk.number, theirs.incarnation(), at)));
+    return index.isPresent();
+  }
+
   private boolean names(@Nullable DirectoryState other) {
     return founder.isComplete() && other != null && names.test(other.incarnation());
   }
@@ -159,14 +163,10 @@ final class Greeter {
   }
 
   void closed(GroupLink link) {
-    if (talks.remove(link) != null) {
+    Talk talk = talks.remove(link);
+    if (talk != null) {
       act(founder.linkClosed(link));
-      listener.joins(link.peer(), null);
-      for (Talk left : talks.values()) {
-        if (left.link.peer().equals(link.peer()) && left.theirs != null) {
-          noteJoining(left, left.theirs);
-        }
-      }
+      meet(talk, false);
     }
   }
 
@@ -182,6 +182,10 @@ final class Greeter {
       refuse(talk, word.getClass().getSimpleName() + " is no word for that end of a connection");
     } else if (word instanceof GroupWord.Hello hello) {
       hello(talk, hello);
+    } else if (word instanceof GroupWord.Removed removed) {
+      if (removed.directory().equals(founder.state().incarnation())) {
+        listener.removed(removed.index());
+      }
     } else if (word.number() != talk.number) {
       return; // about an older hello
     } else if (word instanceof GroupWord.Answer answer) {
@@ -201,6 +205,9 @@ final class Greeter {
     talk.theirs = theirs;
     talk.number = hello.number();
     sayAnswer(talk, theirs);
+    if (tellsRemoved(talk)) {
+      return;
+    }
     String stale = stale(talk, theirs);
     if (stale != null) {
       refuse(talk, stale);
@@ -208,16 +215,8 @@ final class Greeter {
     }
     act(hello.named() ? founder.named(theirs) : List.of());
     act(founder.heard(talk.link, theirs));
-    noteJoining(talk, theirs);
     if (founder.passes(theirs)) {
       greetAgain(talk.link.peer());
-    }
-  }
-
-  private void noteJoining(Talk talk, DirectoryState theirs) {
-    boolean isOfAnother = theirs.founding().excludes(founder.state().founding());
-    if (founder.isComplete() && !theirs.founding().isComplete() && !isOfAnother) {
-      listener.joins(talk.link.peer(), theirs);
     }
   }
 
@@ -258,6 +257,8 @@ final class Greeter {
     DirectoryState theirs = answer.self();
     talk.theirs = theirs;
     String stale = stale(talk, theirs);
+    boolean isOurs = !theirs.founding().isComplete() || founder.passes(theirs);
+    meet(talk, stale == null && founder.isComplete() && isOurs && !talk.link.isForEntries());
     if (stale != null) {
       refuse(talk, stale);
       return;
@@ -268,7 +269,6 @@ final class Greeter {
         talk.link.isForEntries()
             ? founder.heard(talk.link, theirs)
             : founder.answered(talk.link, answer.number(), theirs));
-    noteJoining(talk, theirs);
     if (!wasComplete || talk.number != answer.number()) {
       return;
     }
@@ -283,6 +283,18 @@ final class Greeter {
     } else if (holds(talk, theirs, answer.remembered())) {
       talk.told = memory.of(theirs.incarnation());
       say(talk, new GroupWord.Confirm(group, talk.number, talk.told));
+    }
+  }
+
+  /** A link that ends takes back what it has told, unless a newer one has taken its place. */
+  private void meet(Talk talk, boolean isMet) {
+    NodeId id = talk.link.peer();
+    if (isMet || talk.isMet) {
+      talks.values().stream()
+          .filter(other -> other.link.peer().equals(id))
+          .forEach(other -> other.isMet = false);
+      talk.isMet = isMet;
+      listener.met(id, isMet ? talk.theirs : null);
     }
   }
 

@@ -15,8 +15,6 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -43,8 +41,11 @@ final class GreetingStage extends Actor {
     /** The founding is complete, durably: there may be a core. */
     void founded(Membership record);
 
-    /** A directory waits to be added; null if none does any more. */
-    void joins(NodeId id, @Nullable DirectoryState theirs);
+    /** That directory answers where the id is dialled; null if none does any more. */
+    void met(NodeId id, @Nullable DirectoryState theirs);
+
+    /** A member says that the membership at that index has removed this directory. */
+    void removed(long index);
 
     /** A connection for entries to that directory is open. */
     void connected(Peer peer);
@@ -67,7 +68,7 @@ final class GreetingStage extends Actor {
   private final Greeter greeter;
   private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicInteger waiting = new AtomicInteger();
-  private final Map<NodeId, String> warned = new LinkedHashMap<>();
+  private final Complaints complaints = new Complaints();
   private @Nullable FoundingStatus told;
   private volatile boolean stopped;
   private volatile Runnable cancelWake = () -> {};
@@ -151,6 +152,16 @@ final class GreetingStage extends Actor {
   /** Another membership is in force. */
   void membershipChanged() {
     post(greeter::membershipChanged);
+  }
+
+  /** That membership is the newest one that is known to be committed. */
+  void committed(Membership membership) {
+    post(() -> greeter.committed(membership));
+  }
+
+  /** Why that node was refused, or refused this one, since messages last passed; or null. */
+  @Nullable String complaint(NodeId peer) {
+    return complaints.of(peer);
   }
 
   private void post(Runnable task) {
@@ -255,7 +266,7 @@ final class GreetingStage extends Actor {
 
   /** Once: a peer that is refused comes again every few seconds. */
   private void warn(NodeId peer, String what) {
-    if (what.equals(warned.put(peer, what))) {
+    if (!complaints.isNews(peer, what)) {
       return;
     }
     LOG.warn(
@@ -295,12 +306,18 @@ final class GreetingStage extends Actor {
     }
 
     @Override
-    public void joins(NodeId id, @Nullable DirectoryState theirs) {
-      listener.joins(id, theirs);
+    public void met(NodeId id, @Nullable DirectoryState theirs) {
+      listener.met(id, theirs);
+    }
+
+    @Override
+    public void removed(long index) {
+      listener.removed(index);
     }
 
     @Override
     public void connected(Peer peer) {
+      complaints.forget(peer.id());
       listener.connected(peer);
     }
 

@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.core.Directory;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingStatus;
@@ -37,8 +38,25 @@ final class GreetingStageListener implements GreetingStage.Listener {
   }
 
   @Override
-  public void joins(NodeId id, @Nullable DirectoryState theirs) {
-    node.members().joins(id, theirs);
+  public void met(NodeId id, @Nullable DirectoryState theirs) {
+    if (!node.isEnded()) {
+      node.loop().post(toCore(id, theirs));
+    }
+  }
+
+  @Override
+  public void removed(long index) {
+    node.removed(index);
+  }
+
+  /** What the core has to know of that directory. */
+  static Input toCore(NodeId id, @Nullable DirectoryState theirs) {
+    return new Input.Met(
+        id,
+        theirs == null
+            ? null
+            : new Directory(
+                theirs.incarnation(), theirs.featureLevel(), theirs.applicationLevel()));
   }
 
   @Override

@@ -11,6 +11,7 @@ final class Health {
   /** Why a node does not serve; in the order in which they are told. */
   enum Trouble {
     ENDED("it was closed or has halted"),
+    REMOVED("it was removed from its group"),
     NO_LEADER("it knows no leader"),
     CONTRADICTED("a leader would overwrite what is committed here"),
     DISK_FULL("there is no room on its disk for another segment"),
@@ -52,6 +53,7 @@ final class Health {
   private final Moves apply = new Moves();
   private final Moves disk = new Moves();
   private boolean ended;
+  private boolean removed;
   private boolean knowsLeader;
   private boolean contradicted;
   private boolean full;
@@ -67,6 +69,11 @@ final class Health {
   /** It was closed or has halted. */
   void ended() {
     ended = true;
+  }
+
+  /** Its directory is no member any more (identity 17). */
+  void removed() {
+    removed = true;
   }
 
   /** Whether the leader is known, be it this node or another. */
@@ -103,6 +110,9 @@ final class Health {
   @Nullable Trouble trouble(long nowNanos) {
     if (ended) {
       return Trouble.ENDED;
+    }
+    if (removed) {
+      return Trouble.REMOVED;
     }
     if (!knowsLeader) {
       return Trouble.NO_LEADER;

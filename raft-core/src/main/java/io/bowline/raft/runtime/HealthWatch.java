@@ -37,6 +37,10 @@ final class HealthWatch {
     health.leader(known);
   }
 
+  void removed() {
+    health.removed();
+  }
+
   void contradicted(boolean now) {
     health.contradicted(now);
   }

@@ -1,8 +1,10 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.Effect;
+import io.bowline.raft.core.Sought;
 import io.bowline.raft.disk.StorageException;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Hears of changes on the raft stage that concern the node's life; called on that stage. */
@@ -13,6 +15,13 @@ interface LoopListener {
 
   /** What the core made of an operator's change. */
   void membersAnswered(Effect.MembersAnswered answer);
+
+  void membershipCommitted(Effect.MembershipCommitted committed);
+
+  void catchingUp(Effect.CatchingUp news);
+
+  /** These are to be dialled beside the members. */
+  void lookFor(List<Sought> nodes);
 
   /** The streams of a directory are to be ended. */
   void reset(Effect.Reset reset);

@@ -1,203 +1,135 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.core.Input;
+import io.bowline.raft.model.CatchUp;
 import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
-import io.bowline.raft.model.MembershipOutcome.Conflict;
-import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
-import io.bowline.raft.model.NodeId;
-import io.bowline.raft.transport.DirectoryState;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where operators' wishes about the members wait: for what the core makes of each change, and, of a
- * wish that takes several, for the time of the next one. Runs on the raft stage where nothing else
- * is said.
+ * Hands operators' wishes about the members to the core, and tells them what it makes of each. Runs
+ * on the raft stage where nothing else is said.
  */
 public final class MemberDesk {
-  private static final long PAUSE_NANOS = 50_000_000;
+  /**
+   * One call of an operator.
+   *
+   * @param readIndex of the membership that the caller has read; empty for the one in force
+   * @param progress hears on the callback executor
+   */
+  public record Request(
+      List<MemberChange> changes,
+      OptionalLong readIndex,
+      boolean force,
+      long withinNanos,
+      long withinBytes,
+      Consumer<CatchUp> progress) {}
 
-  /** One change of a wish. */
-  @FunctionalInterface
-  public interface Step {
-    /**
-     * What is to be changed of that membership; null if it is too early. No change at all means
-     * that this step is done.
-     */
-    @Nullable List<MemberChange> next(CoreStatus now);
+  private static final class Waiting {
+    final long readIndex;
+    final Consumer<CatchUp> progress;
+    final Consumer<MembershipOutcome> receiver;
+
+    /** News that wait for a callback which is slow: no more are queued behind them. */
+    final AtomicInteger untold = new AtomicInteger();
+
+    Waiting(long readIndex, Consumer<CatchUp> progress, Consumer<MembershipOutcome> receiver) {
+      this.readIndex = readIndex;
+      this.progress = progress;
+      this.receiver = receiver;
+    }
   }
 
   private final NodeLoop loop;
-  private final NodeEnvironment environment;
-  private final PeerAddresses addresses;
-  private final Map<Long, Consumer<MembershipOutcome>> asked = new LinkedHashMap<>();
-  private final List<Wish> wishes = new ArrayList<>();
-  private final JoiningDirectories joining = new JoiningDirectories();
+  private final Executor callbacks;
+  private final Foreign foreign;
+  private final Map<Long, Waiting> asked = new LinkedHashMap<>();
   private long lastTicket;
   private volatile @Nullable Refused over;
 
-  MemberDesk(NodeLoop loop, NodeEnvironment environment, PeerAddresses addresses) {
+  MemberDesk(NodeLoop loop, NodeWorld world) {
     this.loop = loop;
-    this.environment = environment;
-    this.addresses = addresses;
-  }
-
-  // ---- who waits to be added
-
-  /** A directory said that it joins; null if it is gone. Any thread. */
-  void joins(NodeId id, @Nullable DirectoryState directory) {
-    joining.put(id, directory);
+    this.callbacks = world.executor(NodeEnvironment.Stage.CALLBACK);
+    this.foreign = world.foreign();
   }
 
   /**
-   * What that node said of its directory, which waits to be added; null if none does. Any thread.
-   */
-  public @Nullable DirectoryState joining(NodeId id) {
-    return joining.of(id);
-  }
-
-  /** Has the transport look for a node that is no member yet. Any thread. */
-  public void invite(NodeId id, String address) {
-    loop.task(() -> addresses.invite(id, address));
-  }
-
-  // ---- wishes
-
-  /**
-   * Does the steps one after the other, each as soon as it may be done. Any thread.
+   * Any thread.
    *
-   * @param force also into a configuration that might not serve
    * @param receiver hears once, on the callback executor; of a node that has ended, here and now
    */
-  public void fulfil(
-      List<Step> steps, boolean force, long deadlineNanos, Consumer<MembershipOutcome> receiver) {
+  public void fulfil(Request request, Consumer<MembershipOutcome> receiver) {
+    Refused refused = over;
+    if (refused != null) {
+      receiver.accept(refused);
+    } else {
+      loop.task(() -> begin(request, outcome -> callbacks.execute(() -> receiver.accept(outcome))));
+    }
+  }
+
+  /** Ends the wish that waits here, if it can still be ended. Any thread. */
+  public void cancel() {
+    loop.post(new Input.CancelChange());
+  }
+
+  private void begin(Request request, Consumer<MembershipOutcome> receiver) {
     Refused refused = over;
     if (refused != null) {
       receiver.accept(refused);
       return;
     }
-    Consumer<MembershipOutcome> told =
-        outcome ->
-            environment
-                .executor(NodeEnvironment.Stage.CALLBACK)
-                .execute(() -> receiver.accept(outcome));
-    loop.task(() -> begin(new Wish(steps, force, deadlineNanos, told)));
-  }
-
-  private void begin(Wish wish) {
-    Refused refused = over;
-    if (refused != null) {
-      wish.receiver.accept(refused);
-    } else {
-      wishes.add(wish);
-      wish.goOn();
+    long ticket = ++lastTicket;
+    long readIndex = request.readIndex().orElseGet(() -> loop.status().membershipIndex());
+    asked.put(ticket, new Waiting(readIndex, request.progress(), receiver));
+    Input change =
+        new Input.ChangeMembers(
+            ticket,
+            readIndex,
+            request.force(),
+            request.withinNanos(),
+            request.withinBytes(),
+            request.changes());
+    if (!loop.decide(change)) {
+      answered(ticket, new Refused(Reason.NOT_SERVED, "the group is not founded here"));
     }
   }
 
-  private final class Wish {
-    private final List<Step> steps;
-    private final boolean force;
-    private final long deadlineNanos;
-    private final Consumer<MembershipOutcome> receiver;
-    private int done;
-    private Runnable cancelPause = () -> {};
-    private MembershipOutcome last =
-        new Refused(
-            Reason.NOT_CAUGHT_UP,
-            "the time was over: a node that is to be added must run, join, and be at that address");
-
-    Wish(
-        List<Step> steps, boolean force, long deadlineNanos, Consumer<MembershipOutcome> receiver) {
-      this.steps = steps;
-      this.force = force;
-      this.deadlineNanos = deadlineNanos;
-      this.receiver = receiver;
-    }
-
-    void goOn() {
-      if (!wishes.contains(this)) {
-        return; // the node has ended meanwhile
-      }
-      if (deadlineNanos - environment.nanoTime() <= 0) {
-        end(last);
-        return;
-      }
-      CoreStatus now = loop.status();
-      List<MemberChange> changes = steps.get(done).next(now);
-      if (changes == null) {
-        pause();
-      } else {
-        long ticket = ++lastTicket;
-        asked.put(ticket, this::answered);
-        if (!loop.change(ticket, now.membershipIndex(), force, changes)) {
-          MemberDesk.this.answered(
-              ticket, new Refused(Reason.NOT_SERVED, "the group is not founded here"));
-        }
-      }
-    }
-
-    private void answered(MembershipOutcome outcome) {
-      last = outcome;
-      if (outcome instanceof Done) {
-        done++;
-        if (done == steps.size()) {
-          end(outcome);
-        } else {
-          loop.task(this::goOn);
-        }
-      } else if (outcome instanceof Conflict
-          || (outcome instanceof Refused refused && isForNow(refused.reason()))) {
-        pause();
-      } else {
-        end(outcome);
-      }
-    }
-
-    private boolean isForNow(Reason reason) {
-      return reason == Reason.NOT_READY
-          || reason == Reason.RUNNING
-          || reason == Reason.NOT_CAUGHT_UP
-          || reason == Reason.NO_QUORUM;
-    }
-
-    private void pause() {
-      long next = environment.nanoTime() + PAUSE_NANOS;
-      cancelPause = environment.schedule(next, () -> loop.task(this::goOn));
-    }
-
-    private void end(MembershipOutcome outcome) {
-      wishes.remove(this);
-      if (wishes.isEmpty() && over == null) {
-        addresses.forgetInvited();
-      }
-      receiver.accept(outcome);
+  void catchingUp(long ticket, CatchUp progress) {
+    Waiting caller = asked.get(ticket);
+    if (caller != null && caller.untold.get() < Membership.MAX_MEMBERS) {
+      caller.untold.incrementAndGet();
+      callbacks.execute(
+          () -> {
+            caller.untold.decrementAndGet();
+            foreign.call("who hears of progress", () -> caller.progress.accept(progress));
+          });
     }
   }
-
-  // ---- the core
 
   /** The core has decided. */
   void answered(long ticket, MembershipOutcome outcome) {
-    Consumer<MembershipOutcome> receiver = asked.remove(ticket);
-    if (receiver != null) {
-      receiver.accept(outcome);
+    Waiting caller = asked.remove(ticket);
+    if (caller != null) {
+      caller.receiver.accept(outcome);
     }
   }
 
   /** The node ends: who waits is told that nobody here will see what becomes of it. */
   void stop(String reason) {
     over = new Refused(Reason.NOT_SERVED, reason);
-    asked.clear();
-    for (Wish wish : List.copyOf(wishes)) {
-      wish.cancelPause.run();
-      wish.end(new MembershipOutcome.Unknown(reason));
+    for (Waiting caller : asked.values()) {
+      caller.receiver.accept(new MembershipOutcome.Unknown(caller.readIndex, reason));
     }
+    asked.clear();
   }
 }

@@ -22,6 +22,9 @@ public interface NodeEvents {
   /** Another membership is in force; the first one is told by the thread that makes the core. */
   void membershipChanged(Membership membership);
 
+  /** The membership at that index has removed this directory. */
+  void removed(long index);
+
   /** Whether the node serves its group, see docs/operations/health.md. */
   void serving(boolean serving);
 

@@ -3,7 +3,6 @@ package io.bowline.raft.runtime;
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
@@ -135,6 +134,9 @@ final class NodeLoop extends Actor {
       if (message instanceof Message.SnapshotChunk chunk) {
         brought = new Brought.Chunk(chunk);
       }
+      if (message instanceof Message.Heartbeat) {
+        stepped.tellApplied(now);
+      }
       step(new Input.Receive(message, received.sender()), brought);
     } else if (item instanceof Mailbox.Of of) {
       step(of.input(), Brought.NOTHING);
@@ -239,12 +241,9 @@ final class NodeLoop extends Actor {
     return core == null ? before : core.status();
   }
 
-  /**
-   * Raft stage: an operator's change of the membership that stands at that index; false if nobody
-   * decides about it, for the founding is not complete.
-   */
-  boolean change(long ticket, long readIndex, boolean force, List<MemberChange> changes) {
-    step(new Input.ChangeMembers(ticket, readIndex, force, changes), Brought.NOTHING);
+  /** Raft stage: one step now; false if nobody decides, for the founding is not complete. */
+  boolean decide(Input input) {
+    step(input, Brought.NOTHING);
     return core != null;
   }
 

@@ -95,6 +95,19 @@ final class NodeReports {
     events.membershipChanged(membership);
   }
 
+  /** Raft stage, once. */
+  void removed(long index) {
+    warn(
+        "node "
+            + self
+            + " was removed from group "
+            + group
+            + " at index "
+            + index
+            + ": it serves nobody and may be stopped; see docs/operations/members.md");
+    events.removed(index);
+  }
+
   /** Raft stage: what that directory said cannot be, or it answers no more. */
   void reset(Peer peer, String reason) {
     LOG.warn(

@@ -25,6 +25,7 @@ import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -52,6 +53,8 @@ public final class NodeRuntime {
 
   private final GreetingStage greeting;
   private final MemberDesk members;
+  private final Retirement retirement;
+  private final DirectoryState own;
   private final GreetingStageListener founding;
   private volatile boolean founded;
 
@@ -70,10 +73,12 @@ public final class NodeRuntime {
     this.shared = new SharedParts(setup);
     this.stages = new NodeStages(this, setup, shared);
     this.loop = stages.loop;
-    this.members = new MemberDesk(loop, world, shared.peers);
+    this.members = new MemberDesk(loop, world);
+    this.retirement = new Retirement(stages, shared, world, setup.core().electionTimeoutNanos());
     this.end = new NodeEnd(shared.metrics::close);
     this.entrance = new Entrance(shared.mailbox, loop, shared.reports, this::closed);
     Founder founder = founder(storage.identity(), setup.transport().address());
+    this.own = founder.state();
     this.founding = new GreetingStageListener(this, shared.metrics, founder.status());
     this.committed = committed();
     this.greeting =
@@ -122,6 +127,32 @@ public final class NodeRuntime {
     greeting.membershipChanged();
   }
 
+  /** That membership is the newest one that is known to be committed. Any thread. */
+  void committed(Membership membership) {
+    greeting.committed(membership);
+    membership.removedAt(own.incarnation()).ifPresent(this::removed);
+  }
+
+  /** The membership at that index has removed this directory. Any thread. */
+  void removed(long index) {
+    loop.task(
+        () -> {
+          if (!isEnded()) {
+            retirement.removed(index);
+          }
+        });
+  }
+
+  /** The index that removed this directory, if it has heard of one. Any thread. */
+  public OptionalLong removedAt() {
+    return retirement.index();
+  }
+
+  /** What was last amiss in the handshake with that node; null if nothing. Any thread. */
+  public @Nullable String complaint(NodeId peer) {
+    return greeting.complaint(peer);
+  }
+
   boolean isEnded() {
     return end.hasBegun();
   }
@@ -152,10 +183,13 @@ public final class NodeRuntime {
     shared.news.inForce(FoundingId.of(record), core.status().membershipIndex(), membership());
     setup.events().membershipChanged(membership());
     founded = true;
-    stages.apply.begin();
+    stages.apply.begin(record);
     stages.runner.begins(core.status().commitIndex());
-    loop.task(
-        () -> loop.begin(new RunningCore(core, stages.runner, new PeerFigures(shared.metrics))));
+    Membership settled = core.status().committed().membership();
+    PeerFigures figures = new PeerFigures(shared.metrics);
+    loop.task(() -> loop.begin(new RunningCore(core, stages.runner, figures, this::lastApplied)));
+    loop.post(GreetingStageListener.toCore(self, own));
+    committed(settled);
   }
 
   /** A snapshot was taken: the log is needed less. */
@@ -169,7 +203,7 @@ public final class NodeRuntime {
   /** durability P6: a node that has nobody to ask must not go on. Apply stage. */
   void stateLost(boolean lost) {
     loop.post(new Input.StateLost(lost));
-    if (lost && membership().members().size() == 1) {
+    if (lost && membership().members().size() == 1 && storage.remembered().isEmpty()) {
       String reason =
           "no snapshot is whole, and it is the only member: see docs/operations/damaged-log.md";
       halt(reason, new StorageException(reason));
@@ -244,7 +278,8 @@ public final class NodeRuntime {
     if (end.hasBegun()) {
       return closedRefusal();
     }
-    return founded ? null : new Refusal.NotFounded(founding().text());
+    Refusal removed = retirement.refusal();
+    return founded || removed != null ? removed : new Refusal.NotFounded(founding().text());
   }
 
   private Refusal closedRefusal() {
@@ -277,6 +312,11 @@ public final class NodeRuntime {
   /** What the log takes on the disk. Any thread. */
   public long logBytes() {
     return storage.logBytes();
+  }
+
+  /** What the entries from that index on take on the disk, roughly. Any thread. */
+  public long logBytesFrom(long index) {
+    return storage.bytesFrom(index);
   }
 
   /** The membership in force. Any thread. */
@@ -358,6 +398,7 @@ public final class NodeRuntime {
       shared.snapshotPace.end();
       shared.snapshots.stop();
       members.stop(unknown);
+      retirement.stop();
       loop.stop(closedRefusal(), unknown);
     } finally {
       stages.apply.stop();

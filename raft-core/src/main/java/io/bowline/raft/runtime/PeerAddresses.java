@@ -1,14 +1,17 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.core.Sought;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.Transport;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +27,9 @@ final class PeerAddresses {
   private volatile Membership membership;
 
   /** Nodes that shall become members, and where they are said to be. */
-  private final Map<NodeId, String> invited = new LinkedHashMap<>();
+  private List<Sought> sought = List.of();
+
+  private boolean dialsNobody;
 
   /**
    * Tells nobody yet.
@@ -62,33 +67,41 @@ final class PeerAddresses {
     return member == null ? null : member.address();
   }
 
-  /** Raft stage: a node that is no member yet is looked for there. */
-  void invite(NodeId id, String address) {
-    if (!address.equals(invited.put(id, address))) {
-      tell(membership);
-    }
+  /** Raft stage: these are dialled too, in place of those before. */
+  void lookFor(List<Sought> nodes) {
+    sought = nodes;
+    tell(membership);
   }
 
-  /** Raft stage: nobody wants to add anyone any more. */
-  void forgetInvited() {
-    if (!invited.isEmpty()) {
-      invited.clear();
-      tell(membership);
-    }
+  /** Raft stage: this directory was removed. */
+  void dialNobody() {
+    dialsNobody = true;
+    tell(membership);
   }
 
-  /** From now on this membership is in force. */
+  /**
+   * From now on this membership is in force. An id has one connection: where two directories bear
+   * it, the one that comes is tried before the one that goes (identity 18).
+   */
   void tell(Membership effective) {
     membership = effective;
-    effective.members().forEach(member -> invited.remove(member.id()));
     Map<NodeId, List<String>> addresses = new LinkedHashMap<>();
-    invited.forEach((id, address) -> addresses.put(id, List.of(address)));
-    for (Member member : effective.members()) {
-      if (!member.id().equals(self)) {
-        addresses.put(member.id(), placesOf(member));
-      }
+    if (!dialsNobody) {
+      sought.forEach(node -> add(addresses, node.id(), List.of(node.address())));
+      effective.members().stream()
+          .sorted(Comparator.comparing(member -> member.role().votesOutgoing()))
+          .forEach(member -> add(addresses, member.id(), placesOf(member)));
     }
     foreign.call("the transport", () -> transport.peers(group, addresses));
+  }
+
+  private void add(Map<NodeId, List<String>> addresses, NodeId id, List<String> places) {
+    if (!id.equals(self)) {
+      addresses.merge(
+          id,
+          places,
+          (first, more) -> Stream.concat(first.stream(), more.stream()).distinct().toList());
+    }
   }
 
   private List<String> placesOf(Member member) {

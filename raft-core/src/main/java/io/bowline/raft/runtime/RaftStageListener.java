@@ -3,8 +3,10 @@ package io.bowline.raft.runtime;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.core.Effect;
+import io.bowline.raft.core.Sought;
 import io.bowline.raft.disk.StorageException;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,21 @@ final class RaftStageListener implements LoopListener {
   @Override
   public void membersAnswered(Effect.MembersAnswered answer) {
     node.members().answered(answer.ticket(), answer.outcome());
+  }
+
+  @Override
+  public void membershipCommitted(Effect.MembershipCommitted committed) {
+    node.committed(committed.membership());
+  }
+
+  @Override
+  public void catchingUp(Effect.CatchingUp news) {
+    node.members().catchingUp(news.ticket(), news.progress());
+  }
+
+  @Override
+  public void lookFor(List<Sought> nodes) {
+    peers.lookFor(nodes);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotOutcome.NotTaken;
@@ -132,8 +133,11 @@ final class ReplicatedState {
    * Once, before anything is applied: the state begins with the newest snapshot, or with what the
    * machine holds if that is more.
    */
-  void begin() {
+  void begin(Membership founding) {
     SnapshotMeta held = held();
+    if (held == null) {
+      sessions.settings(founding.settings()); // a node that joins has not known them before
+    }
     long index = held == null ? 0 : held.last().index();
     if (restore != null && (logBegins > index || restore.isAhead(index) || torn)) {
       need = Need.RESTORE;

@@ -7,6 +7,7 @@ import io.bowline.raft.core.RaftCore;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A core and what does its will: the effects of a step start only when it has returned. */
@@ -14,12 +15,15 @@ final class RunningCore {
   private final RaftCore core;
   private final EffectRunner runner;
   private final PeerFigures figures;
+  private final LongSupplier applied;
   private final List<Effect> effects = new ArrayList<>();
+  private long toldApplied;
 
-  RunningCore(RaftCore core, EffectRunner runner, PeerFigures figures) {
+  RunningCore(RaftCore core, EffectRunner runner, PeerFigures figures, LongSupplier applied) {
     this.core = core;
     this.runner = runner;
     this.figures = figures;
+    this.applied = applied;
   }
 
   EffectRunner runner() {
@@ -28,6 +32,15 @@ final class RunningCore {
 
   CoreStatus status() {
     return core.status();
+  }
+
+  /** Before a heartbeat, whose answer says how far the state machine is. */
+  void tellApplied(long now) {
+    long index = applied.getAsLong();
+    if (index != toldApplied) {
+      toldApplied = index;
+      run(new Input.Applied(index), Brought.NOTHING, now);
+    }
   }
 
   /** At the end of a turn; the index up to which entries may be applied. */

@@ -136,6 +136,11 @@ public interface RaftStorage extends AutoCloseable {
     return 0;
   }
 
+  /** What the entries from that index on take on the disk, roughly; any thread. */
+  default long bytesFrom(long index) {
+    return 0;
+  }
+
   /** The index behind which the log begins now; log stage. */
   default long beginsBehind() {
     return 0;

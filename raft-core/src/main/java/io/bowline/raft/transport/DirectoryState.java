@@ -10,6 +10,7 @@ import io.bowline.raft.model.StartPair;
  * @param start of this process
  * @param listHash {@code Membership.listHash()} of the list it was bootstrapped with
  * @param featureLevel the newest format that it can read
+ * @param applicationLevel the newest level of the application's own that it knows
  * @param address where it listens, for the log only
  */
 public record DirectoryState(
@@ -18,4 +19,16 @@ public record DirectoryState(
     Founding founding,
     long listHash,
     int featureLevel,
-    String address) {}
+    int applicationLevel,
+    String address) {
+  /** A directory at the first application level. */
+  public DirectoryState(
+      Incarnation incarnation,
+      StartPair start,
+      Founding founding,
+      long listHash,
+      int featureLevel,
+      String address) {
+    this(incarnation, start, founding, listHash, featureLevel, 1, address);
+  }
+}

@@ -1,19 +1,21 @@
 package io.bowline.raft.transport;
 
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The four words of a group's handshake on one stream (identity 5, 11, 12): the dialler says hello,
  * is answered, confirms, is confirmed; only then do the group's messages pass. The last two are
- * said between directories that are complete under one founding.
+ * said between directories that are complete under one founding. A fifth word tells a dialler that
+ * it is no member any more.
  */
 public sealed interface GroupWord {
   /** The group that it is about. */
   GroupId group();
 
-  /** The dialler's, never used again by its process; the other three repeat it. */
+  /** The dialler's, never used again by its process; the other words repeat it. */
   long number();
 
   /**
@@ -57,4 +59,11 @@ public sealed interface GroupWord {
 
   /** By the node that was dialled: so does its own file; it takes messages. */
   record Confirmed(GroupId group, long number) implements GroupWord {}
+
+  /**
+   * By the node that was dialled, in place of a confirmation or at any time later: the membership
+   * at that index, which is committed, has removed the dialler's directory (identity 17).
+   */
+  record Removed(GroupId group, long number, Incarnation directory, long index)
+      implements GroupWord {}
 }

@@ -17,6 +17,7 @@ class CatchingUpTest {
     assertThat(learner.isCaughtUp(10, 10, TIMEOUT)).as("it has nothing").isFalse();
 
     learner.matched(10, 50);
+    learner.says(10, false);
     learner.aims(20, 50);
 
     assertThat(learner.isCaughtUp(20, 60, TIMEOUT)).as("10 of 20, in half of the time").isTrue();
@@ -27,6 +28,8 @@ class CatchingUpTest {
   @Test
   void whoHasAllIsCaughtUpThoughNobodyWrites() {
     learner.matched(10, 50);
+    assertThat(learner.isCaughtUp(10, 1_000, TIMEOUT)).as("it has applied nothing").isFalse();
+    learner.says(10, false);
 
     assertThat(learner.isCaughtUp(10, 1_000, TIMEOUT)).isTrue();
   }

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,40 +38,36 @@ class ConfchangeTestdataTest {
       return new Peer(NodeId.of("n" + id), new Incarnation(id, directory));
     }
 
-    private boolean has(int id, List<MemberChange> before) {
-      boolean isAdded =
-          before.stream()
-              .anyMatch(
-                  c -> c instanceof MemberChange.AddLearner add && add.member().equals(peer(id)));
-      return isAdded || (now != null && now.names(peer(id)));
-    }
-
     /** The resulting configuration, or why there is none. */
     String simple(List<String> words) {
       if (now == null && words.stream().noneMatch(word -> word.startsWith("v"))) {
         return "removed all voters";
       }
+      Map<Integer, Character> last = new LinkedHashMap<>();
       List<MemberChange> changes = new ArrayList<>();
       for (String word : words) {
         int id = Integer.parseInt(word.substring(1));
         if (id != 0 && now == null) {
           now = Membership.of(Member.voter(peer(id).id(), "n" + id).named(peer(id).incarnation()));
         } else if (id != 0) {
-          add(word.charAt(0), id, changes);
+          last.merge(id, word.charAt(0), (was, next) -> next == 'u' ? was : next);
         }
       }
+      last.forEach((id, what) -> add(what, id, changes));
       Membership before = Objects.requireNonNull(now);
-      Reconfiguration next = Reconfiguration.of(before, changes);
+      Reconfiguration next = Reconfiguration.of(before, changes, this::met);
       if (next.refused() != null) {
         assertThat(next.refused().reason()).isEqualTo(Reason.LAST_VOTER);
         return "removed all voters";
       }
-      Membership after = next.target();
+      List<Membership> steps = Steps.of(before, changes, this::met);
+      Membership after = steps.get(steps.size() - 1);
       List<Peer> changed = new ArrayList<>(voters(before));
       changed.removeAll(voters(after));
       List<Peer> added = new ArrayList<>(voters(after));
       added.removeAll(voters(before));
-      assertThat(next.next().isJoint()).isEqualTo(changed.size() + added.size() > 0);
+      assertThat(steps.stream().anyMatch(Membership::isJoint))
+          .isEqualTo(changed.size() + added.size() > 0);
       if (changed.size() + added.size() > 1) {
         return "more than one voter changed without entering joint config";
       }
@@ -78,20 +75,34 @@ class ConfchangeTestdataTest {
       return text(after);
     }
 
+    private Directory met(NodeId id) {
+      return new Directory(peer(Integer.parseInt(id.value().substring(1))).incarnation(), 1, 1);
+    }
+
+    /** Their words say what a node shall be, whatever it is; ours name what it is. */
     private void add(char what, int id, List<MemberChange> changes) {
-      if (!has(id, changes) && (what == 'v' || what == 'l')) {
+      NodeId name = peer(id).id();
+      Member member = Objects.requireNonNull(now).member(name);
+      if (member == null) {
         directories.merge(id, 1, Integer::sum); // one that was removed never comes back
-        changes.add(new MemberChange.AddLearner(peer(id), "n" + id, 1));
       }
-      if (has(id, changes)) {
-        changes.add(
-            switch (what) {
-              case 'v' -> new MemberChange.Promote(peer(id));
-              case 'l' -> new MemberChange.Demote(peer(id));
-              case 'r' -> new MemberChange.Remove(peer(id));
-              case 'u' -> new MemberChange.Describe(peer(id), id, List.of("updated"));
-              default -> throw new IllegalArgumentException("no change " + what);
-            });
+      boolean votes = member != null && member.role() == Role.VOTER;
+      switch (what) {
+        case 'v' -> changes.add(new MemberChange.AddVoter(name, "n" + id));
+        case 'l' ->
+            changes.add(
+                votes
+                    ? new MemberChange.Demote(name)
+                    : new MemberChange.AddLearner(name, "n" + id));
+        case 'r' ->
+            changes.add(
+                votes ? new MemberChange.Remove(name) : new MemberChange.RemoveLearner(name));
+        case 'u' -> {
+          if (member != null) {
+            changes.add(new MemberChange.Describe(name, id, List.of("updated")));
+          }
+        }
+        default -> throw new IllegalArgumentException("no change " + what);
       }
     }
   }

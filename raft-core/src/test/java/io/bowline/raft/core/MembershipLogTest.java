@@ -8,8 +8,11 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Origin;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.Removal;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -31,9 +34,11 @@ class MembershipLogTest {
   }
 
   private static MembershipAt without(MembershipAt at, Peer... removed) {
-    List<Incarnation> gone = List.of(removed).stream().map(Peer::incarnation).toList();
+    List<Removal> gone =
+        Stream.of(removed).map(peer -> new Removal(peer.incarnation(), at.id().index())).toList();
     Membership rest = at.membership();
-    return new MembershipAt(at.id(), new Membership(rest.members(), rest.settings(), gone));
+    return new MembershipAt(
+        at.id(), new Membership(rest.members(), rest.settings(), gone, Origin.NONE));
   }
 
   @Test
@@ -66,6 +71,32 @@ class MembershipLogTest {
     log.committed(7);
     assertThat(log.isRemoved(N2)).isTrue();
     assertThat(log.isRemoved(N3)).as("also through a later membership").isTrue();
+  }
+
+  @Test
+  void whoVotedUntilAMembershipThatMayNotBeCommittedStillCampaigns() {
+    MembershipLog log = new MembershipLog(N1, at(0, N1, N2).membership(), List.of(at(5, N2)));
+    assertThat(List.of(log.selfVotes(), log.selfCampaigns(), log.selfDecidesAlone()))
+        .containsExactly(false, true, false);
+
+    log.committed(5);
+
+    assertThat(log.selfCampaigns()).isFalse();
+  }
+
+  @Test
+  void aMembershipThatWasLostWithTheSnapshotsIsNotGoneByUntilOneHasCome() {
+    MembershipLog log = new MembershipLog(N1, at(0, N1).membership(), List.of(at(9, N1, N2, N3)));
+    log.guessed();
+    log.truncate(9);
+    assertThat(log.selfCampaigns()).isFalse();
+
+    log.learn(at(5, N1, N2));
+
+    assertThat(log.effectiveIndex()).isEqualTo(5);
+    assertThat(log.selfCampaigns()).isTrue();
+    log.learn(at(3, N1));
+    assertThat(log.effectiveIndex()).as("an older snapshot says nothing").isEqualTo(5);
   }
 
   @Test

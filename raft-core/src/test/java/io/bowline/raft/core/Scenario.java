@@ -139,7 +139,12 @@ final class Scenario {
     String status = RecordText.write(world.status()) + " ";
     for (String part : text.contains("{") ? new String[] {text} : text.split(" ", -1)) {
       String full = ScenarioWorld.withPeers(part);
-      if (!status.contains(part.contains("{") ? full : " " + full + " ")) {
+      // Of a record the last components may be left out.
+      boolean holds =
+          part.contains("{")
+              ? status.contains(full) || status.contains(full.replaceFirst("}$", " "))
+              : status.contains(" " + full + " ");
+      if (!holds) {
         differences.add("line " + (at + 1) + ": status is not " + part + " but " + status);
       }
     }

@@ -209,7 +209,7 @@ final class RecordReader {
 
   private Membership membership() {
     List<Member> members = new ArrayList<>();
-    List<Incarnation> removed = new ArrayList<>();
+    List<Removal> removed = new ArrayList<>();
     GroupSettings settings = GroupSettings.defaults();
     expect('{');
     for (skipSpaces(); !accept('}'); skipSpaces()) {
@@ -217,13 +217,14 @@ final class RecordReader {
         skipSpaces();
         settings = (GroupSettings) value(GroupSettings.class);
       } else if (accept('-')) {
-        removed.add(incarnation(word()));
+        String word = word();
+        removed.add(new Removal(incarnation(cut(word, '@')), number(part(word, '@', "0"))));
       } else {
         members.add(member(memberWord()));
       }
     }
     GroupSettings given = settings == null ? GroupSettings.defaults() : settings;
-    return new Membership(members, given, removed);
+    return new Membership(members, given, removed, Origin.NONE);
   }
 
   private static Member member(String word) {

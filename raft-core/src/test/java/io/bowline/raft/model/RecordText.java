@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * [a b]}, a record within a record {@code Name{…}}, bytes {@code 0x0aff}. Of entries only index,
  * term and memberships are told: {@code 3@2..4@2+5@3:{n1#a n2}}; read back they are no-ops. A
  * member is {@code id:role#incarnation!priority^level/address}, each part but the id only where it
- * is not the usual one; a peer is {@code id#incarnation}, a removed directory {@code -incarnation}.
+ * is not the usual one; a peer is {@code id#incarnation}, a removed directory {@code
+ * -incarnation@index}.
  */
 public final class RecordText {
   private RecordText() {}
@@ -173,8 +174,9 @@ public final class RecordText {
       writeMember(out, member);
       separator = " ";
     }
-    for (Incarnation removed : membership.removed()) {
-      writeIncarnation(out.append(" -"), removed);
+    for (Removal removed : membership.removed()) {
+      writeIncarnation(out.append(" -"), removed.incarnation());
+      out.append('@').append(removed.index());
     }
     if (!membership.settings().equals(GroupSettings.defaults())) {
       out.append(" | ");

@@ -93,7 +93,19 @@ class RecordTextTest {
     Membership members = Membership.of(Member.voter(N1, "").named(DRAWN));
     CoreStatus status =
         new CoreStatus(
-            N1, NodeRole.FOLLOWER, 1, null, null, EntryId.ZERO, 0, 0, null, 0, members, List.of());
+            N1,
+            NodeRole.FOLLOWER,
+            1,
+            null,
+            null,
+            EntryId.ZERO,
+            0,
+            0,
+            null,
+            0,
+            members,
+            new EntryBatch.MembershipAt(EntryId.ZERO, members),
+            List.of());
 
     String line = RecordText.write(status);
 

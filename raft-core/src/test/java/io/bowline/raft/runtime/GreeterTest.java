@@ -12,7 +12,9 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Origin;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.Removal;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Fixture;
@@ -150,12 +152,19 @@ class GreeterTest {
     assertThat(refusals).isEmpty();
   }
 
+  private final List<Long> removedAt = new ArrayList<>();
+
   /** Who could be added. */
   private final Set<NodeId> joining = new LinkedHashSet<>();
 
   private final class Connections implements Greeter.Listener {
     @Override
-    public void joins(NodeId id, @Nullable DirectoryState theirs) {
+    public void removed(long index) {
+      removedAt.add(index);
+    }
+
+    @Override
+    public void met(NodeId id, @Nullable DirectoryState theirs) {
       if (theirs == null) {
         joining.remove(id);
       } else {
@@ -264,19 +273,54 @@ class GreeterTest {
     answer(Founding.written(record));
 
     assertThat(forEntries.said).hasSize(1); // its next hello will bring the news
-    assertThat(joining).as("a membership could bring it in").containsExactly(N2);
+  }
+
+  private Link dialled(Founding founding) {
+    Link control = new Link(true, false);
+    greeter.opened(control);
+    greeter.said(
+        control, new GroupWord.Answer(GROUP, control.last().number(), they(founding), null));
+    return control;
   }
 
   @Test
-  void aDirectoryCouldBeAddedUntilItsLastStreamIsGone() {
-    greeter.opened(forEntries);
-    answer(Founding.FRESH);
+  void aDirectoryIsMetWhereItIsDialledUntilItsNewestStreamIsGone() {
     greeter.said(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.FRESH)));
+    assertThat(joining).as("who dials may be anywhere").isEmpty();
+    Link older = dialled(Founding.FRESH);
+    Link newer = dialled(Founding.complete(record)); // the entry that added it may be overwritten
 
-    greeter.closed(forEntries);
+    greeter.closed(older);
     assertThat(joining).containsExactly(N2);
-    greeter.closed(fromThem);
+    greeter.closed(newer);
     assertThat(joining).isEmpty();
+  }
+
+  @Test
+  void aRemovedDirectoryIsToldWhenThatIsCommittedAndWheneverItDials() {
+    theyAreComplete();
+    GroupWord removed = new GroupWord.Removed(GROUP, 1, THEIRS, 9);
+
+    greeter.committed(
+        new Membership(
+            record.members().subList(0, 1),
+            record.settings(),
+            List.of(new Removal(THEIRS, 9)),
+            Origin.NONE));
+    assertThat(fromThem.last()).isEqualTo(removed);
+    theyAreComplete();
+
+    assertThat(fromThem.said).hasSize(4).endsWith(removed);
+  }
+
+  @Test
+  void aRemovalIsBelievedOfThisVeryDirectoryOnly() {
+    Link control = dialled(Founding.complete(record));
+
+    greeter.said(control, new GroupWord.Removed(GROUP, 77, new Incarnation(7, 7), 8));
+    greeter.said(control, new GroupWord.Removed(GROUP, 77, founder.state().incarnation(), 9));
+
+    assertThat(removedAt).containsExactly(9L);
   }
 
   private DirectoryState startedAs(StartPair start) {

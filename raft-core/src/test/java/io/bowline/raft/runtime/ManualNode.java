@@ -208,6 +208,11 @@ final class ManualNode {
     }
 
     @Override
+    public void removed(long index) {
+      told.add("removed " + index);
+    }
+
+    @Override
     public void serving(boolean serving) {
       told.add("serving " + serving);
     }

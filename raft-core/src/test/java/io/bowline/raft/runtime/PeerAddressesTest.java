@@ -2,8 +2,10 @@ package io.bowline.raft.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.core.Sought;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
@@ -29,19 +31,44 @@ class PeerAddressesTest {
                 return null;
               });
 
-  @Test
-  void whoIsInvitedIsToldOnceAndForgottenInTheEnd() {
-    GroupId group = GroupId.of("g");
-    Foreign foreign =
-        new Foreign(NodeEnvironment.real("test", Runnable::run, new CrashDisk()), group, N1);
-    Membership alone = Membership.of(Member.voter(N1, "a:1"));
-    PeerAddresses peers = new PeerAddresses(group, N1, transport, foreign, alone, null);
+  private static final Member OLD = Member.voter(N4, "old:1").named(new Incarnation(0, 9));
 
-    peers.invite(N4, "d:1");
-    peers.invite(N4, "d:1");
-    peers.forgetInvited();
-    peers.forgetInvited();
+  private final GroupId group = GroupId.of("g");
+  private final Membership alone = Membership.of(Member.voter(N1, "a:1"));
+  private final PeerAddresses peers =
+      new PeerAddresses(
+          group,
+          N1,
+          transport,
+          new Foreign(NodeEnvironment.real("test", Runnable::run, new CrashDisk()), group, N1),
+          alone,
+          null);
+
+  @Test
+  void whoIsSoughtIsDialledUntilNobodyIs() {
+    peers.lookFor(List.of(new Sought(N4, "d:1")));
+    peers.lookFor(List.of());
 
     assertThat(told).containsExactly("peers {n4=[d:1]}", "peers {}");
+  }
+
+  @Test
+  void ofTwoDirectoriesOfOneIdTheOneThatComesIsTriedFirst() {
+    Member coming = Member.voter(N4, "new:1").named(new Incarnation(0, 10)).as(Member.Role.LEARNER);
+
+    peers.tell(Membership.of(OLD));
+    peers.lookFor(List.of(new Sought(N4, "new:1")));
+    peers.tell(Membership.of(OLD, coming));
+    peers.lookFor(List.of());
+
+    assertThat(told.subList(1, 4)).containsOnly("peers {n4=[new:1, old:1]}");
+  }
+
+  @Test
+  void aRemovedNodeDialsNobodyWhateverItIsTold() {
+    peers.dialNobody();
+    peers.tell(Membership.of(OLD));
+
+    assertThat(told).containsOnly("peers {}");
   }
 }

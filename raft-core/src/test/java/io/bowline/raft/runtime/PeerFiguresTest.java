@@ -3,6 +3,7 @@ package io.bowline.raft.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
@@ -43,12 +44,26 @@ class PeerFiguresTest {
     Membership members = Membership.of(Member.voter(self, "a:1"), Member.voter(N2, "b:2"));
     EntryId last = new EntryId(9, 3);
     return new CoreStatus(
-        self, NodeRole.LEADER, 3, null, self, last, 9, 7, null, 0, members, peers);
+        self,
+        NodeRole.LEADER,
+        3,
+        null,
+        self,
+        last,
+        9,
+        7,
+        null,
+        0,
+        members,
+        new EntryBatch.MembershipAt(EntryId.ZERO, members),
+        peers);
   }
 
   private static CoreStatus leading(String state, long matchIndex) {
     return core(
-        List.of(new CoreStatus.Replication(DIRECTORY, state, 1, matchIndex + 1, matchIndex, 80)));
+        List.of(
+            new CoreStatus.Replication(
+                DIRECTORY, state, 1, matchIndex + 1, matchIndex, 80, null, null)));
   }
 
   @Test

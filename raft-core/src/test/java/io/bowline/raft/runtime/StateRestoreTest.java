@@ -108,6 +108,9 @@ class StateRestoreTest {
 
   static class Quiet implements NodeEvents {
     @Override
+    public void removed(long index) {}
+
+    @Override
     public void roleChanged(NodeRole role, long term, @Nullable NodeId leader) {}
 
     @Override

@@ -130,7 +130,7 @@ final class DialAttempt extends PeerStream {
   @Override
   void said(Packet.Said said) throws IOException {
     GroupWord word = said.word();
-    if (!(word instanceof GroupWord.Answer) && !(word instanceof GroupWord.Confirmed)) {
+    if (word instanceof GroupWord.Hello || word instanceof GroupWord.Confirm) {
       throw new IOException(word.getClass().getSimpleName() + " by the one who was dialled");
     }
     StreamLink of = links.get(word.group());

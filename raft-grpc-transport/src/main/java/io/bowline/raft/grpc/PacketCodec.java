@@ -13,6 +13,7 @@ import io.bowline.raft.grpc.proto.PreVote;
 import io.bowline.raft.grpc.proto.PreVoteReply;
 import io.bowline.raft.grpc.proto.Refused;
 import io.bowline.raft.grpc.proto.RequestVote;
+import io.bowline.raft.grpc.proto.TimeoutNow;
 import io.bowline.raft.grpc.proto.VoteReply;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryId;
@@ -66,7 +67,11 @@ final class PacketCodec {
               .setLeaseNanos(beat.leaseNanos()));
     } else if (message instanceof Message.HeartbeatReply reply) {
       out.setHeartbeatReply(
-          HeartbeatReply.newBuilder().setSession(reply.replication()).setRound(reply.round()));
+          HeartbeatReply.newBuilder()
+              .setSession(reply.replication())
+              .setRound(reply.round())
+              .setApplied(reply.applied())
+              .setFull(reply.full()));
     } else if (message instanceof Message.PreVote ask) {
       out.setPreVote(
           PreVote.newBuilder().setLastIndex(ask.last().index()).setLastTerm(ask.last().term()));
@@ -80,6 +85,8 @@ final class PacketCodec {
               .setTransfer(ask.transfer()));
     } else if (message instanceof Message.VoteReply reply) {
       out.setVoteReply(VoteReply.newBuilder().setGranted(reply.granted()));
+    } else if (message instanceof Message.TimeoutNow) {
+      out.setTimeoutNow(TimeoutNow.getDefaultInstance());
     } else {
       throw new AssertionError("no form for " + message);
     }
@@ -123,6 +130,7 @@ final class PacketCodec {
         case GROUP_ANSWER -> said(in, WordCodec.answer(in.getGroupAnswer()));
         case GROUP_CONFIRM -> said(in, WordCodec.confirm(in.getGroupConfirm()));
         case GROUP_CONFIRMED -> said(in, WordCodec.confirmed(in.getGroupConfirmed()));
+        case GROUP_REMOVED -> said(in, WordCodec.removed(in.getGroupRemoved()));
         case REFUSED -> refused(in.getRefused());
         case BODY_NOT_SET -> null;
         default -> new Packet.Raft(in.getGroup(), message(in, sender(from)));
@@ -165,7 +173,10 @@ final class PacketCodec {
               from,
               term,
               small("replication", in.getHeartbeatReply().getSession()),
-              number("round", in.getHeartbeatReply().getRound()));
+              number("round", in.getHeartbeatReply().getRound()),
+              number("applied", in.getHeartbeatReply().getApplied()),
+              in.getHeartbeatReply().getFull());
+      case TIMEOUT_NOW -> new Message.TimeoutNow(from, term);
       case PRE_VOTE ->
           new Message.PreVote(
               from, term, id(in.getPreVote().getLastIndex(), in.getPreVote().getLastTerm()));

@@ -6,6 +6,7 @@ import io.bowline.raft.grpc.proto.GroupAnswer;
 import io.bowline.raft.grpc.proto.GroupConfirm;
 import io.bowline.raft.grpc.proto.GroupConfirmed;
 import io.bowline.raft.grpc.proto.GroupHello;
+import io.bowline.raft.grpc.proto.GroupRemoved;
 import io.bowline.raft.grpc.proto.PeerPacket;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
@@ -17,7 +18,7 @@ import io.bowline.raft.transport.GroupWord;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The four words of a group's handshake to their packets and back. */
+/** The words of a group's handshake to their packets and back. */
 final class WordCodec {
   private WordCodec() {}
 
@@ -53,6 +54,14 @@ final class WordCodec {
     } else if (word instanceof GroupWord.Confirmed confirmed) {
       out.setGroupConfirmed(
           GroupConfirmed.newBuilder().setGroup(group).setNumber(confirmed.number()));
+    } else if (word instanceof GroupWord.Removed removed) {
+      out.setGroupRemoved(
+          GroupRemoved.newBuilder()
+              .setGroup(group)
+              .setNumber(removed.number())
+              .setIncarnationHigh(removed.directory().high())
+              .setIncarnationLow(removed.directory().low())
+              .setIndex(removed.index()));
     } else {
       throw new AssertionError("no form for " + word);
     }
@@ -67,6 +76,7 @@ final class WordCodec {
             .setFounding(code(state.founding().state()))
             .setListHash(state.listHash())
             .setFeatureLevel(state.featureLevel())
+            .setApplicationLevel(state.applicationLevel())
             .setAddress(state.address());
     Membership record = state.founding().record();
     if (record != null) {
@@ -107,6 +117,14 @@ final class WordCodec {
     return new GroupWord.Confirmed(group(in.getGroup()), number(in.getNumber()));
   }
 
+  static GroupWord removed(GroupRemoved in) throws IOException {
+    return new GroupWord.Removed(
+        group(in.getGroup()),
+        number(in.getNumber()),
+        new Incarnation(in.getIncarnationHigh(), in.getIncarnationLow()),
+        Bounds.ordinal("index of a removal", in.getIndex()));
+  }
+
   private static GroupId group(String name) throws IOException {
     return GroupId.of(Bounds.name("group", name));
   }
@@ -122,6 +140,7 @@ final class WordCodec {
         founding(in),
         in.getListHash(),
         Bounds.small("feature_level", in.getFeatureLevel()),
+        Bounds.small("application_level", in.getApplicationLevel()),
         Bounds.text(in.getAddress()));
   }
 

@@ -164,6 +164,11 @@ final class OpenStorage implements RaftStorage {
   }
 
   @Override
+  public long bytesFrom(long index) {
+    return log.bytesFrom(index);
+  }
+
+  @Override
   public long beginsBehind() {
     return log.beginsBehind();
   }

@@ -112,6 +112,17 @@ final class LogIndex {
     left[size++] = framesLeft;
   }
 
+  /** The bytes of files from that index on; within an anchor entries count as equally large. */
+  synchronized long bytesFrom(long index) {
+    long bytes = 0;
+    long behind = lastIndex + 1;
+    for (int i = size - 1; i >= 0 && behind > index; behind = first[i--]) {
+      long all = end[i] - offset[i];
+      bytes += index <= first[i] ? all : all * (behind - index) / (behind - first[i]);
+    }
+    return bytes;
+  }
+
   /** The parts of files to read for about {@code bytes} of entries from that index on. */
   synchronized Part[] find(long index, long bytes) {
     if (size == 0 || index < first[0] || index > lastIndex) {

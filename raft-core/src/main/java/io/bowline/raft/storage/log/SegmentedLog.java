@@ -365,6 +365,11 @@ public final class SegmentedLog {
     return reader.read(firstIndex, maxBytes);
   }
 
+  /** What the entries from that index on take in the files, roughly. */
+  public long bytesFrom(long first) {
+    return reader.bytesFrom(first);
+  }
+
   /** The highest block number that is known durable: evidence for a ballot slot. */
   public long durableBlock() {
     return writer.durableBlock();

@@ -1,0 +1,38 @@
+package io.bowline.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Origin;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** All memberships on the way to a wish, as leaders would append them. */
+final class Steps {
+  private Steps() {}
+
+  /** The one before, and then each entry; these stand at the indexes 1, 2 and 3. */
+  static List<Membership> of(
+      Membership before, List<MemberChange> changes, Function<NodeId, @Nullable Directory> met) {
+    List<Membership> steps = new ArrayList<>(List.of(before));
+    Membership now = before;
+    boolean done = Reconfiguration.of(now, changes, met).isTrue();
+    while (!done) {
+      if (now.isJoint()) {
+        now = Reconfiguration.finished(now, steps.size());
+      } else {
+        Reconfiguration next = Reconfiguration.of(now, changes, met);
+        assertThat(next.refused()).as("%s at %s", changes, now).isNull();
+        now = next.next(steps.size(), new Origin(0, 1, next.isOneStep()));
+      }
+      steps.add(now);
+      done = now.origin().done();
+      assertThat(steps).hasSizeLessThan(5);
+    }
+    return steps;
+  }
+}
