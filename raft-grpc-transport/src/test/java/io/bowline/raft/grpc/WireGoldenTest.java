@@ -96,7 +96,9 @@ class WireGoldenTest {
             new Message.SnapshotChunk(
                 N1, 6, 2, SNAPSHOT, LAST, 8192, 4096, Payload.of(new byte[] {1, 2, 3}))),
         raft(new Message.SnapshotReply(N1, 6, 2, SNAPSHOT, 4099)),
-        raft(new Message.StateLostReply(N1, 6, 2, 4099)));
+        raft(new Message.StateLostReply(N1, 6, 2, 4099)),
+        raft(new Message.TimeoutNow(N1, 6)),
+        new Packet.Said(2, new GroupWord.Removed(GROUP, 7, new Incarnation(-2, 99), 300)));
   }
 
   private static DirectoryState directory(Founding founding) {
