@@ -18,7 +18,8 @@ record GivenList(GroupId group, NodeId self, Membership list) {
 
   /** A founding that has begun with one list does not go on with another (identity 9). */
   void requireSameWhileFounding(Identity stored) throws RaftException {
-    if (!stored.founding().isComplete() && list.listHash() != stored.list().listHash()) {
+    boolean founds = !stored.founding().isComplete() && !stored.past().joined();
+    if (founds && list.listHash() != stored.list().listHash()) {
       throw new RaftException(
           "the directory of group '"
               + group

@@ -143,31 +143,26 @@ public final class GroupBuilder<C, R> {
    * @param initial all initial members, this one among them
    * @return the node, running
    * @throws io.bowline.raft.model.ConfigException naming every problem at once
-   * @throws RaftException if there is a member already, or it cannot be made
+   * @throws RaftException if there is a member already ({@link RaftException#reason}), or it cannot
+   *     be made
    */
   public RaftNode<C, R> bootstrap(Membership initial) throws RaftException {
     check(initial);
     host.requireOpen();
-    NodeWorld world = world();
-    StorageProvider place = place(world);
-    return open(
-        world,
-        () -> place.bootstrap(host.cluster(), group, host.node(), initial, random("incarnation")),
-        initial,
-        false);
+    FoundDirectory found = find();
+    found.requireEmptyToBootstrap();
+    return open("bootstrap", found, bootstrapping(initial), initial, false);
   }
 
   /**
-   * Opens a member that was bootstrapped before.
+   * Opens a member that was bootstrapped or has joined before.
    *
    * @return the node, running
    * @throws io.bowline.raft.model.ConfigException naming every problem at once
    * @throws RaftException if there is none, it is locked, belongs to somebody else, or is damaged
    */
   public RaftNode<C, R> resume() throws RaftException {
-    check(null);
-    host.requireOpen();
-    return resume(null, false);
+    return resumeWith(null);
   }
 
   /**
@@ -179,27 +174,23 @@ public final class GroupBuilder<C, R> {
    * @throws RaftException as {@link #resume()}
    */
   public RaftNode<C, R> resume(Membership hints) throws RaftException {
-    check(null);
-    host.requireOpen();
-    return resume(Objects.requireNonNull(hints, "hints"), false);
+    return resumeWith(Objects.requireNonNull(hints, "hints"));
   }
 
-  private RaftNode<C, R> resume(@Nullable Membership given, boolean founds) throws RaftException {
-    NodeWorld world = world();
-    StorageProvider place = place(world);
-    return open(
-        world,
-        () -> place.resume(host.cluster(), group, host.node(), random("epoch")),
-        given,
-        founds);
+  private RaftNode<C, R> resumeWith(@Nullable Membership hints) throws RaftException {
+    check(null);
+    host.requireOpen();
+    FoundDirectory found = find();
+    found.requireOneToResume();
+    return open("resume", found, resuming(), hints, false);
   }
 
   /**
-   * Resumes if a bootstrap has ended here before, else bootstraps. For the first start only: a node
-   * whose disk was lost comes back as a stranger, which its peers do not count, and when all
-   * directories are lost a second group begins in silence. Where the data must be there, use {@link
-   * #resume}. A single member first listens for two election timeouts whether its group has moved
-   * elsewhere (identity 10).
+   * Resumes what a bootstrap or a join has made here before, else bootstraps. For the first start
+   * only: a node whose disk was lost comes back as a stranger, which its peers do not count, and
+   * when all directories are lost a second group begins in silence. Where the data must be there,
+   * use {@link #resume}. A single member first listens for two election timeouts whether its group
+   * has moved elsewhere (identity 10).
    *
    * @param initial all initial members, this one among them; once the group is founded, hints as
    *     for {@link #resume(Membership)}
@@ -210,41 +201,43 @@ public final class GroupBuilder<C, R> {
   public RaftNode<C, R> bootstrapOrResume(Membership initial) throws RaftException {
     check(initial);
     host.requireOpen();
-    try {
-      if (place(world()).exists()) {
-        return resume(initial, true);
-      }
-    } catch (StorageException e) {
-      throw RaftException.of(e);
-    }
-    NodeWorld world = world();
-    StorageProvider place = place(world);
-    return open(
-        world,
-        () -> place.bootstrap(host.cluster(), group, host.node(), initial, random("incarnation")),
-        initial,
-        true);
+    FoundDirectory found = find();
+    Opening opening = found.isEmpty() ? bootstrapping(initial) : resuming();
+    return open("bootstrapOrResume", found, opening, initial, true);
   }
 
   /**
    * Makes this a node that joins a group which exists, and opens it. It serves nobody before the
-   * leader has added it: {@link RaftAdmin#add}. After a restart it is opened by {@link #resume}.
+   * leader has added it: {@link RaftAdmin#add}. A directory that this call has made, or that was
+   * renewed, is resumed: a start script may always call it.
    *
    * @return the node, running
    * @throws io.bowline.raft.model.ConfigException naming every problem at once
-   * @throws RaftException if there is a member already, or it cannot be made
+   * @throws RaftException if {@link #bootstrap} has made the directory, or as {@link #resume}
    */
   public RaftNode<C, R> join() throws RaftException {
     check(null);
     host.requireOpen();
+    FoundDirectory found = find();
+    found.requireNoFounderToJoin();
     Membership self = Membership.of(Member.voter(host.node(), host.address()));
-    NodeWorld world = world();
-    StorageProvider place = place(world);
-    return open(
-        world,
-        () -> place.join(host.cluster(), group, host.node(), self, random("incarnation")),
-        null,
-        false);
+    Opening joining =
+        place -> place.join(host.cluster(), group, host.node(), self, random("incarnation"));
+    return open("join", found, found.isEmpty() ? joining : resuming(), null, false);
+  }
+
+  private FoundDirectory find() throws RaftException {
+    String name = String.valueOf(directory == null ? storage : directory);
+    return FoundDirectory.at(place(world()), name, group, host.node());
+  }
+
+  private Opening bootstrapping(Membership initial) {
+    return place ->
+        place.bootstrap(host.cluster(), group, host.node(), initial, random("incarnation"));
+  }
+
+  private Opening resuming() {
+    return place -> place.resume(host.cluster(), group, host.node(), random("epoch"));
   }
 
   private void check(@Nullable Membership initial) {
@@ -298,7 +291,7 @@ public final class GroupBuilder<C, R> {
   /** Bootstraps or resumes a storage. */
   @FunctionalInterface
   private interface Opening {
-    RaftStorage open() throws StorageException;
+    RaftStorage open(StorageProvider place) throws StorageException;
   }
 
   /**
@@ -307,16 +300,22 @@ public final class GroupBuilder<C, R> {
    * @param given the list that the embedder named; null if it named none
    */
   private RaftNode<C, R> open(
-      NodeWorld world, Opening opening, @Nullable Membership given, boolean listensFirst)
+      String call,
+      FoundDirectory found,
+      Opening opening,
+      @Nullable Membership given,
+      boolean listensFirst)
       throws RaftException {
+    NodeWorld world = world();
     RaftStorage opened;
     try {
-      opened = opening.open();
+      opened = opening.open(place(world));
     } catch (StorageException e) {
       throw RaftException.of(e);
     }
     RaftNode<C, R> node = null;
     try {
+      found.say(call, opened.identity());
       Restorable.require(group, stateMachine, opened);
       GivenList list = given == null ? null : new GivenList(group, host.node(), given);
       if (list != null && listensFirst) {

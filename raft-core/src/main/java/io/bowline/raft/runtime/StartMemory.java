@@ -13,33 +13,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The newest start of each directory that this node has met (identity 11, 12): by it a restored
- * copy is told from the directory that it was taken of. Those that count are durable before
- * anything of that start counts; of others a few are kept in memory.
+ * copy is told from the directory that it was taken of. Each is durable before a message of that
+ * start passes, also of one that is no member: an entry may make it one at any time.
  */
 final class StartMemory {
-  /** Strangers count for nothing: more of them are forgotten, oldest first. */
-  private static final int STRANGERS = 64;
-
   private final RaftStorage storage;
   private final Executor background;
   private final Consumer<Runnable> here;
   private final Predicate<Incarnation> counts;
   private final Consumer<StorageException> failed;
   private final Map<Incarnation, StartPair> durable;
-  private final Map<Incarnation, StartPair> strangers =
-      new LinkedHashMap<>() {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Incarnation, StartPair> eldest) {
-          return size() > STRANGERS;
-        }
-      };
 
   /**
    * Of one node; one thread.
    *
    * @param background where files are written
    * @param here hands a task back to the thread of this memory
-   * @param counts whether a directory is named by the membership in force or the founding record
+   * @param counts whether the membership in force names a directory: it is never forgotten; any
+   *     thread
    * @param failed is told on that thread of a file that cannot be written
    */
   StartMemory(
@@ -58,8 +49,7 @@ final class StartMemory {
 
   /** The newest start seen of that directory. */
   @Nullable StartPair of(Incarnation directory) {
-    StartPair known = durable.get(directory);
-    return known == null ? strangers.get(directory) : known;
+    return durable.get(directory);
   }
 
   /** Whether a start cannot follow the one that is remembered: it is a copy's. */
@@ -72,10 +62,7 @@ final class StartMemory {
 
   /** Remembers a start that its owner has confirmed, then goes on: at once, or when durable. */
   void remember(Incarnation directory, StartPair start, Runnable then) {
-    if (!counts.test(directory)) {
-      strangers.put(directory, start);
-      then.run();
-    } else if (start.equals(durable.get(directory))) {
+    if (start.equals(durable.get(directory))) {
       then.run();
     } else {
       background.execute(() -> write(directory, start, then));
@@ -84,14 +71,14 @@ final class StartMemory {
 
   private void write(Incarnation directory, StartPair start, Runnable then) {
     try {
-      storage.remember(directory, start);
+      Incarnation forgotten = storage.remember(directory, start, counts);
       here.accept(
           () -> {
+            durable.remove(forgotten);
             if (isStale(directory, start)) {
               return; // while the disk was slow its owner has started again
             }
             durable.put(directory, start);
-            strangers.remove(directory);
             then.run();
           });
     } catch (StorageException e) {

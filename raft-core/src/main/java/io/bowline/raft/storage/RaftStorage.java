@@ -13,6 +13,7 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * poisoned: every later write fails (durability D-e).
  */
 public interface RaftStorage extends AutoCloseable {
-  /** So many starts are remembered: a founding record and a membership name half as many. */
+  /** So many starts are remembered: a membership names a quarter as many. */
   int MOST_REMEMBERED = 256;
 
   /** The owner of this directory, with this start, and how far its founding is now. */
@@ -42,11 +43,15 @@ public interface RaftStorage extends AutoCloseable {
   Map<Incarnation, StartPair> remembered();
 
   /**
-   * Keeps the newest start of an incarnation that counts; at most {@link #MOST_REMEMBERED}.
+   * Keeps the newest start of an incarnation. Where {@link #MOST_REMEMBERED} others are kept, the
+   * one whose start was given longest ago makes place, of those that are no members.
    *
+   * @param isMember whether the membership in force names an incarnation
+   * @return the incarnation that was forgotten; {@code null} if none was
    * @throws StorageException if it is not durable now
    */
-  void remember(Incarnation of, StartPair pair) throws StorageException;
+  @Nullable Incarnation remember(Incarnation of, StartPair pair, Predicate<Incarnation> isMember)
+      throws StorageException;
 
   /**
    * Writes down that this directory is a copy (identity 12): it takes no more writes, and is never

@@ -17,6 +17,13 @@ public interface StorageProvider {
   boolean exists() throws StorageException;
 
   /**
+   * The owner of one that {@link #exists}, and how it came to its group; changes nothing.
+   *
+   * @throws StorageException if there is none, or it cannot be read
+   */
+  Identity owner() throws StorageException;
+
+  /**
    * Makes a new, empty storage with a new incarnation and opens it: fresh, so that it takes no
    * ballot and no entries before its founding is complete (identity 1, 6).
    *

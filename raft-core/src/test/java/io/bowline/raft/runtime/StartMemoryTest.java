@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The start of a member is written once before it counts; those of strangers cost no write. */
+/** The start of a directory is written once, before anything of it passes. */
 class StartMemoryTest {
   private static final Incarnation MEMBER = Fixture.OTHER.incarnation();
 
@@ -54,13 +54,27 @@ class StartMemoryTest {
   }
 
   @Test
-  void ofManyStrangersTheOldestIsForgotten() {
-    for (int i = 0; i <= 64; i++) {
+  void theStartOfOneThatIsNoMemberYetIsDurableBeforeItPasses() {
+    Incarnation added = new Incarnation(0, 1);
+    meets(added, 5);
+    assertThat(heard).isEmpty();
+
+    background.remove().run();
+
+    assertThat(heard).containsExactly(5L);
+    assertThat(storage.remembered()).containsEntry(added, new StartPair(5, 0));
+  }
+
+  @Test
+  void ofManyTheOldestIsForgottenButNoMember() {
+    meets(MEMBER, 5);
+    for (int i = 0; i < RaftStorage.MOST_REMEMBERED; i++) {
       meets(new Incarnation(0, i), 5);
     }
+    background.forEach(Runnable::run);
 
-    assertThat(heard).hasSize(65);
     assertThat(memory.of(new Incarnation(0, 0))).isNull();
     assertThat(memory.isStale(new Incarnation(0, 1), new StartPair(4, 0))).isTrue();
+    assertThat(memory.isStale(MEMBER, new StartPair(4, 0))).isTrue();
   }
 }

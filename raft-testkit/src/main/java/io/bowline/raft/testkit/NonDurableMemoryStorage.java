@@ -24,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,14 @@ public final class NonDurableMemoryStorage implements StorageProvider {
   @Override
   public synchronized boolean exists() {
     return identity != null;
+  }
+
+  @Override
+  public synchronized Identity owner() throws StorageException {
+    if (identity == null) {
+      throw new StorageException("there is no storage yet: bootstrap");
+    }
+    return identity;
   }
 
   @Override
@@ -80,15 +89,13 @@ public final class NonDurableMemoryStorage implements StorageProvider {
   public synchronized RaftStorage resume(
       ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
       throws StorageException {
-    if (identity == null) {
-      throw new StorageException("there is no storage yet: bootstrap");
-    }
-    identity.requireOwner("this memory", cluster, group, node);
+    Identity found = owner();
+    found.requireOwner("this memory", cluster, group, node);
     if (open) {
       throw new StorageException("this memory is held by node " + node + " of this process");
     }
-    identity.requireNotFenced("this memory");
-    return start(identity.nextStart(random.nextLong()));
+    found.requireNotFenced("this memory");
+    return start(found.nextStart(random.nextLong()));
   }
 
   private RaftStorage start(Identity owner) {
@@ -142,12 +149,16 @@ public final class NonDurableMemoryStorage implements StorageProvider {
     }
 
     @Override
-    public void remember(Incarnation of, StartPair pair) {
+    public @Nullable Incarnation remember(
+        Incarnation of, StartPair pair, Predicate<Incarnation> isMember) {
       synchronized (NonDurableMemoryStorage.this) {
-        if (peers.size() >= MOST_REMEMBERED && !peers.containsKey(of)) {
-          throw new IllegalArgumentException(of + " is not remembered beside " + peers.size());
+        Incarnation forgotten = null;
+        if (peers.remove(of) == null && peers.size() >= MOST_REMEMBERED) {
+          forgotten = peers.keySet().stream().filter(isMember.negate()).findFirst().orElseThrow();
+          peers.remove(forgotten);
         }
         peers.put(of, pair);
+        return forgotten;
       }
     }
 

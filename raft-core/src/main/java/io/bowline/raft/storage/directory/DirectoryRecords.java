@@ -12,6 +12,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The records of an open directory beside ballot and log: identity and peers, each a small file
@@ -22,7 +24,7 @@ final class DirectoryRecords {
   private final Disk disk;
   private final Path directory;
   private final Poison poison;
-  private final Map<Incarnation, StartPair> peers;
+  private Map<Incarnation, StartPair> peers;
   private volatile Identity identity;
   private boolean closed;
 
@@ -63,16 +65,17 @@ final class DirectoryRecords {
     return Map.copyOf(peers);
   }
 
-  synchronized void remember(Incarnation of, StartPair pair) throws StorageException {
+  synchronized @Nullable Incarnation remember(
+      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
     StartPair known = peers.get(of);
     if (known != null && known.counter() >= pair.counter()) {
-      return; // what was asked for earlier may come later
+      return null; // what was asked for earlier may come later
     }
-    PeersFile.requireRoom(peers, of, pair);
     Map<Incarnation, StartPair> next = new LinkedHashMap<>(peers);
-    next.put(of, pair);
+    Incarnation forgotten = PeersFile.put(next, of, pair, isMember);
     write(PeersFile.NEXT, PeersFile.NAME, PeersFile.encode(identity.incarnation(), next));
-    peers.put(of, pair);
+    peers = next;
+    return forgotten;
   }
 
   private void write(String temp, String name, byte[] bytes) throws StorageException {

@@ -20,6 +20,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A directory that is open: identity, peers, ballot and log, and the lock that keeps others out.
@@ -71,8 +73,9 @@ final class OpenStorage implements RaftStorage {
   }
 
   @Override
-  public void remember(Incarnation of, StartPair pair) throws StorageException {
-    records.remember(of, pair);
+  public @Nullable Incarnation remember(
+      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+    return records.remember(of, pair, isMember);
   }
 
   @Override

@@ -5,8 +5,6 @@ import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
@@ -16,12 +14,14 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
- * {@code DIR/peers} (durability F0, identity 11): the newest start of each incarnation that counts
- * here. Replaced as a whole (durability F7). Without it an old copy of a peer would be welcome
- * again.
+ * {@code DIR/peers} (durability F0, identity 11): the newest start of each incarnation that was
+ * met, oldest first. Replaced as a whole (durability F7). Without it an old copy of a peer would be
+ * welcome again.
  */
 final class PeersFile {
   static final String NAME = "peers";
@@ -36,12 +36,22 @@ final class PeersFile {
 
   private PeersFile() {}
 
-  /** Only directories that count are given to it, so that it never grows beyond its bound. */
-  static void requireRoom(Map<Incarnation, StartPair> peers, Incarnation of, StartPair pair) {
-    if (!Fields.isSane(pair.counter()) || (peers.size() >= MOST && !peers.containsKey(of))) {
-      throw new IllegalArgumentException(
-          of + " with " + pair + " is not remembered beside " + peers.size() + " others");
+  /** Puts it last; returns the oldest that is no member, if that had to make place. */
+  static @Nullable Incarnation put(
+      Map<Incarnation, StartPair> peers,
+      Incarnation of,
+      StartPair pair,
+      Predicate<Incarnation> isMember) {
+    if (!Fields.isSane(pair.counter())) {
+      throw new IllegalArgumentException(of + " cannot have started as " + pair);
     }
+    Incarnation forgotten = null;
+    if (peers.remove(of) == null && peers.size() >= MOST) {
+      forgotten = peers.keySet().stream().filter(isMember.negate()).findFirst().orElseThrow();
+      peers.remove(forgotten);
+    }
+    peers.put(of, pair);
+    return forgotten;
   }
 
   static byte[] encode(Incarnation owner, Map<Incarnation, StartPair> peers) {
@@ -59,27 +69,14 @@ final class PeersFile {
     return bytes;
   }
 
-  /** Reads it; without it only the one voter of a group may start. */
+  /** Reads that of a directory. */
   static Map<Incarnation, StartPair> read(Disk disk, Path file, Identity identity)
       throws IOException {
-    try {
-      if (!disk.exists(file)) {
-        throw unreadable(file, "it is missing");
-      }
-      int most = FIXED_BYTES + ENTRY_BYTES * MOST + 4;
-      return decode(file, WholeFile.read(disk, file, most), identity.incarnation());
-    } catch (StorageException e) {
-      if (!e.retryable() && !NewerFormatException.caused(e) && isOnlyVoter(identity)) {
-        return new LinkedHashMap<>(); // nobody else counts here
-      }
-      throw e;
+    if (!disk.exists(file)) {
+      throw unreadable(file, "it is missing");
     }
-  }
-
-  private static boolean isOnlyVoter(Identity identity) {
-    Membership record = identity.founding().record();
-    Membership known = record == null ? identity.list() : record;
-    return known.members().stream().filter(m -> m.role().votesIncoming()).count() == 1;
+    int most = FIXED_BYTES + ENTRY_BYTES * MOST + 4;
+    return decode(file, WholeFile.read(disk, file, most), identity.incarnation());
   }
 
   private static Map<Incarnation, StartPair> decode(Path file, byte[] bytes, Incarnation owner)

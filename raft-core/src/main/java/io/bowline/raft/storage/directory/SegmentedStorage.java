@@ -6,10 +6,13 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.StartPair;
@@ -118,12 +121,13 @@ public final class SegmentedStorage implements StorageProvider {
       throw new StorageException(
           directory + " holds no storage: bootstrap makes one in an empty directory");
     }
-    Identity owner = readIdentity();
+    Identity owner = owner();
     owner.requireOwner(directory.toString(), cluster, group, node);
     return locked(owner, lock -> resume(lock, cluster, group, node, random));
   }
 
-  private Identity readIdentity() throws StorageException {
+  @Override
+  public Identity owner() throws StorageException {
     try {
       return IdentityFile.read(disk, directory.resolve(IdentityFile.NAME));
     } catch (IOException e) {
@@ -217,7 +221,7 @@ public final class SegmentedStorage implements StorageProvider {
 
   private void requireVacant() throws IOException {
     if (exists()) {
-      Identity owner = readIdentity();
+      Identity owner = owner();
       throw new StorageException(
           directory
               + " holds node "
@@ -247,18 +251,41 @@ public final class SegmentedStorage implements StorageProvider {
   private RaftStorage resume(
       Closeable lock, ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
       throws IOException {
-    Identity found = readIdentity();
+    Identity found = owner();
     found.requireOwner(directory.toString(), cluster, group, node);
     found.requireNotFenced(directory.toString());
-    Map<Incarnation, StartPair> peers =
-        PeersFile.read(disk, directory.resolve(PeersFile.NAME), found);
-    BallotFile.Found slots = BallotFile.find(disk, directory, found);
     SnapshotFiles snapshots = snapshots();
+    Map<Incarnation, StartPair> peers = peers(found, snapshots);
+    BallotFile.Found slots = BallotFile.find(disk, directory, found);
     LogFiles log = logFiles();
     new LogEvidence(slots.newest(), snapshots).read(log, found, directory);
     requireFounded(found, slots.newest().ballot().term(), log.hasEntries());
     Identity next = found.nextStart(random.nextLong());
     return reopen(lock, next, peers, slots, log, snapshots, random);
+  }
+
+  /** Without that file only the one voter of the membership in force starts: nobody else counts. */
+  private Map<Incarnation, StartPair> peers(Identity owner, SnapshotFiles snapshots)
+      throws IOException {
+    try {
+      return PeersFile.read(disk, directory.resolve(PeersFile.NAME), owner);
+    } catch (StorageException e) {
+      if (e.retryable()
+          || NewerFormatException.caused(e)
+          || !LogEvidence.isOnlyVoter(owner, inForce(owner, snapshots))) {
+        throw e;
+      }
+      return Map.of();
+    }
+  }
+
+  private Membership inForce(Identity owner, SnapshotFiles snapshots) throws IOException {
+    Membership record = owner.founding().record();
+    SnapshotMeta newest = snapshots.newest();
+    LogShape log =
+        logFiles().survey(owner, 0, newest == null ? EntryId.ZERO : newest.last()).shape();
+    return LogEvidence.membershipAt(
+        Long.MAX_VALUE, record == null ? owner.list() : record, newest, log);
   }
 
   private LogFiles logFiles() {

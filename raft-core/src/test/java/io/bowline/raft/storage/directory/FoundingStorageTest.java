@@ -89,7 +89,10 @@ class FoundingStorageTest {
         .containsExactlyInAnyOrder("FRESH []", "WRITTEN []");
     assertThat(afterEachCut(storage -> storage.saveFounding(Founding.complete(record(storage)))))
         .containsExactlyInAnyOrder("COMPLETE []", "FRESH []");
-    assertThat(afterEachCut(storage -> storage.remember(OTHER.incarnation(), new StartPair(2, 3))))
+    assertThat(
+            afterEachCut(
+                storage ->
+                    storage.remember(OTHER.incarnation(), new StartPair(2, 3), any -> false)))
         .containsExactlyInAnyOrder("FRESH []", "FRESH [StartPair[counter=2, nonce=3]]");
     assertThat(afterEachCut(storage -> storage.fence("told by n2")))
         .containsExactlyInAnyOrder(DIRECTORY + " is fenced: told by n2", "FRESH []");
@@ -129,7 +132,7 @@ class FoundingStorageTest {
   void withoutItsPeersADirectoryDoesNotOpenUnlessItIsTheOnlyVoter() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
-    storage.remember(OTHER.incarnation(), new StartPair(2, 3));
+    storage.remember(OTHER.incarnation(), new StartPair(2, 3), any -> false);
     storage.close();
 
     byte[] whole = disk.content(PEERS);
@@ -153,7 +156,7 @@ class FoundingStorageTest {
     alone.delete(PEERS);
     RaftStorage again = resume(alone);
     assertThat(again.remembered()).isEmpty();
-    again.remember(OTHER.incarnation(), new StartPair(2, 3));
+    again.remember(OTHER.incarnation(), new StartPair(2, 3), any -> false);
     again.close();
     assertThat(resume(alone).remembered()).hasSize(1);
   }
@@ -162,12 +165,33 @@ class FoundingStorageTest {
   void aStartThatIsToldLateDoesNotReplaceANewerOne() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
-    storage.remember(OTHER.incarnation(), new StartPair(3, 5));
-    storage.remember(OTHER.incarnation(), new StartPair(2, 4));
+    storage.remember(OTHER.incarnation(), new StartPair(3, 5), any -> false);
+    storage.remember(OTHER.incarnation(), new StartPair(2, 4), any -> false);
     storage.close();
 
     assertThat(resume(disk).remembered())
         .containsExactly(entry(OTHER.incarnation(), new StartPair(3, 5)));
+  }
+
+  @Test
+  void whoMayStartWithoutPeersIsToldByTheMembershipInForce() throws Exception {
+    CrashDisk disk = new CrashDisk();
+    RaftStorage storage =
+        Fixture.on(disk).bootstrap(CLUSTER, GROUP, NODE, Fixture.INITIAL, new SplittableRandom(1));
+    Membership two = Fixture.record(storage);
+    Membership one = Membership.of(two.members().get(0));
+    storage.saveFounding(Founding.complete(one));
+    Fixture.saveBallot(storage, 1);
+    Fixture.append(storage, Entries.membership(1, 1, two));
+    CrashDisk grown = disk.afterProcessCrash();
+    Fixture.append(storage, Entries.membership(2, 1, one));
+    CrashDisk shrunk = disk.afterProcessCrash();
+
+    grown.lose(Fixture.DIRECTORY.resolve(PeersFile.NAME));
+    shrunk.lose(Fixture.DIRECTORY.resolve(PeersFile.NAME));
+
+    assertThatThrownBy(() -> resume(grown)).hasMessageContaining("peers: it is missing");
+    assertThat(resume(shrunk).remembered()).isEmpty();
   }
 
   @Test
@@ -202,22 +226,27 @@ class FoundingStorageTest {
   }
 
   @Test
-  void whoCountsIsBoundedAndNothingIsWrittenAfterTheClose() throws Exception {
+  void theOldestThatIsNoMemberMakesPlaceAndNothingIsWrittenAfterTheClose() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     for (int i = 0; i < PeersFile.MOST; i++) {
-      storage.remember(new Incarnation(i, i), new StartPair(1, i));
+      storage.remember(new Incarnation(i, i), new StartPair(1, i), any -> false);
     }
-    assertThatThrownBy(() -> storage.remember(new Incarnation(-1, 1), new StartPair(1, 1)))
-        .isInstanceOf(IllegalArgumentException.class);
-    storage.remember(new Incarnation(7, 7), new StartPair(2, 7));
+    assertThat(storage.remember(new Incarnation(1, 1), new StartPair(2, 1), any -> false)).isNull();
+    assertThat(
+            storage.remember(
+                new Incarnation(-1, 1), new StartPair(1, 1), new Incarnation(0, 0)::equals))
+        .isEqualTo(new Incarnation(2, 2));
+    storage.remember(new Incarnation(7, 7), new StartPair(2, 7), any -> false);
     storage.close();
-    assertThatThrownBy(() -> storage.remember(new Incarnation(7, 7), new StartPair(3, 7)))
+    assertThatThrownBy(
+            () -> storage.remember(new Incarnation(7, 7), new StartPair(3, 7), any -> false))
         .isInstanceOf(StorageException.class);
     assertThatThrownBy(() -> storage.fence("late")).isInstanceOf(StorageException.class);
 
     assertThat(resume(disk).remembered())
         .hasSize(PeersFile.MOST)
+        .doesNotContainKey(new Incarnation(2, 2))
         .containsEntry(new Incarnation(7, 7), new StartPair(2, 7));
   }
 }

@@ -58,7 +58,8 @@ class GoldenFilesTest {
             .bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, Fixture.INITIAL, random);
     storage.saveFounding(Founding.written(Fixture.record(storage)));
     storage.saveFounding(Founding.complete(Fixture.record(storage)));
-    storage.remember(Fixture.OTHER.incarnation(), new StartPair(3, 0x7766554433221100L));
+    storage.remember(
+        Fixture.OTHER.incarnation(), new StartPair(3, 0x7766554433221100L), any -> false);
     saveBallot(storage, 1);
     SessionKey key = new SessionKey(0x2122232425262728L, 0x3132333435363738L);
     SessionHeader header = new SessionHeader(3, key, 7, 5);

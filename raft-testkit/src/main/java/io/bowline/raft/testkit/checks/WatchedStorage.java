@@ -21,6 +21,7 @@ import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,11 @@ public final class WatchedStorage implements RaftStorage {
       @Override
       public boolean exists() throws StorageException {
         return place.exists();
+      }
+
+      @Override
+      public Identity owner() throws StorageException {
+        return place.owner();
       }
 
       @Override
@@ -87,10 +93,13 @@ public final class WatchedStorage implements RaftStorage {
   }
 
   @Override
-  public void remember(Incarnation of, StartPair pair) throws StorageException {
-    checks.aside(() -> storage.remember(of, pair));
+  public @Nullable Incarnation remember(
+      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+    @Nullable Incarnation[] forgotten = new Incarnation[1];
+    checks.aside(() -> forgotten[0] = storage.remember(of, pair, isMember));
     StartPair newest = storage.remembered().get(of);
     checks.remembers(of, newest == null ? pair : newest);
+    return forgotten[0];
   }
 
   @Override

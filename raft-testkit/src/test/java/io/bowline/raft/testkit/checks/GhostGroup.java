@@ -239,7 +239,7 @@ public final class GhostGroup {
     void hears(int from, Message message) {
       Identity theirs = on(from).storage().identity();
       try {
-        storage().remember(theirs.incarnation(), theirs.current());
+        storage().remember(theirs.incarnation(), theirs.current(), any -> false);
       } catch (StorageException e) {
         throw new AssertionError(e);
       }

@@ -110,7 +110,7 @@ abstract class StorageFoundings extends StorageRules {
       OpenedStorage storage = place.bootstrap();
       assertEquals(Map.of(), storage.storage().remembered());
       for (StartPair pair : List.of(new StartPair(3, 5), new StartPair(4, -9))) {
-        storage.storage().remember(MET, pair);
+        storage.storage().remember(MET, pair, any -> false);
         end(place, storage, how);
         storage = place.resume();
         assertEquals(Map.of(MET, pair), storage.storage().remembered(), how + " after " + pair);

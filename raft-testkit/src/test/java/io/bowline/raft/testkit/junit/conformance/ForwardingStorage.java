@@ -19,7 +19,9 @@ import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageProvider;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** Another storage, as it is; who extends this bends one call. */
 class ForwardingStorage implements RaftStorage {
@@ -44,6 +46,11 @@ class ForwardingStorage implements RaftStorage {
     @Override
     public boolean exists() throws StorageException {
       return place.exists();
+    }
+
+    @Override
+    public Identity owner() throws StorageException {
+      return place.owner();
     }
 
     @Override
@@ -83,8 +90,9 @@ class ForwardingStorage implements RaftStorage {
   }
 
   @Override
-  public void remember(Incarnation of, StartPair pair) throws StorageException {
-    storage.remember(of, pair);
+  public @Nullable Incarnation remember(
+      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+    return storage.remember(of, pair, isMember);
   }
 
   @Override
