@@ -257,7 +257,7 @@ final class Greeter {
     DirectoryState theirs = answer.self();
     talk.theirs = theirs;
     String stale = stale(talk, theirs);
-    boolean isOurs = !theirs.founding().isComplete() || founder.passes(theirs);
+    boolean isOurs = !theirs.founding().excludes(founder.state().founding());
     meet(talk, stale == null && founder.isComplete() && isOurs && !talk.link.isForEntries());
     if (stale != null) {
       refuse(talk, stale);

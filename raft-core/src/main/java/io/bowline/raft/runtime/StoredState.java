@@ -102,7 +102,7 @@ final class StoredState {
     EntryId last = new EntryId(in.getLong(), in.getLong());
     long time = in.getLong();
     EntryId changed = new EntryId(in.getLong(), in.getLong());
-    requireFounding(new FoundingId(in.getLong(), in.getLong()));
+    requireFounding(new FoundingId(in.getLong(), in.getLong()), last);
     Membership first = storage.identity().founding().record();
     if (isTorn || first == null) {
       return null;
@@ -121,12 +121,15 @@ final class StoredState {
     return null;
   }
 
-  private void requireFounding(FoundingId id) throws StorageException {
+  private void requireFounding(FoundingId id, EntryId last) throws StorageException {
     FoundingId own = storage.identity().founding().id();
-    if (!id.equals(own)) {
+    // identity 19: up to where a recovery has kept the log, the state is this founding's too
+    if (!id.equals(own) && !storage.identity().past().inherits(id, last.index())) {
       throw new StorageException(
           "the state machine holds the state of founding "
               + id
+              + " up to "
+              + last
               + ", and this directory is of founding "
               + own
               + ": "

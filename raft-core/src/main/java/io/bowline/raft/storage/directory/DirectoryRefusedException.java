@@ -2,7 +2,7 @@ package io.bowline.raft.storage.directory;
 
 import java.io.IOException;
 
-/** A renewal or a recovery does not do what was asked for, and has changed nothing. */
+/** {@link Renewal} or {@link Recovery} does not do what was asked for, and has changed nothing. */
 public final class DirectoryRefusedException extends IOException {
   private static final long serialVersionUID = 1L;
 

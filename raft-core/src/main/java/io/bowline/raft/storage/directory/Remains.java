@@ -4,6 +4,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.TermRun;
 import io.bowline.raft.storage.log.LogRemains;
@@ -52,7 +53,9 @@ record Remains(
       snapshots.verify(last, SnapshotPace.FREE);
       return true;
     } catch (IOException e) {
-      if (StorageException.isRetryable(e) || StorageException.isForbidden(e)) {
+      if (StorageException.isRetryable(e)
+          || StorageException.isForbidden(e)
+          || NewerFormatException.caused(e)) {
         throw e; // says nothing of what the file holds
       }
       return false;

@@ -4,6 +4,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
@@ -68,7 +69,7 @@ final class StoppedDirectory implements Closeable {
     try {
       return BallotFile.find(disk, path, identity).newest();
     } catch (StorageException e) {
-      if (e.retryable()) {
+      if (e.retryable() || NewerFormatException.caused(e)) {
         throw e;
       }
       return null;

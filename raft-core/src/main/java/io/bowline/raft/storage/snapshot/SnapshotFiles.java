@@ -1,5 +1,8 @@
 package io.bowline.raft.storage.snapshot;
 
+import static io.bowline.raft.storage.snapshot.SnapshotNames.idOf;
+import static io.bowline.raft.storage.snapshot.SnapshotNames.name;
+
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
@@ -17,7 +20,6 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -36,9 +38,7 @@ public final class SnapshotFiles {
   /** The log reaches back to the older one: if the newest rots, the state is built from that. */
   private static final int KEPT = 2;
 
-  private static final String SUFFIX = ".snapshot";
   private static final String TEMP = "new.tmp";
-  private static final int DIGITS = 20;
 
   private final Disk disk;
   private final Path directory;
@@ -126,7 +126,9 @@ public final class SnapshotFiles {
       try (SnapshotReader reader = open(last, SnapshotPace.FREE)) {
         return reader.meta();
       } catch (IOException e) {
-        if (StorageException.isRetryable(e) || NewerFormatException.caused(e)) {
+        if (StorageException.isRetryable(e)
+            || StorageException.isForbidden(e)
+            || NewerFormatException.caused(e)) {
           throw StorageException.of("the snapshots cannot be looked at", e);
         }
         warn("a snapshot cannot be read, and counts for nothing", e);
@@ -134,22 +136,6 @@ public final class SnapshotFiles {
       }
     }
     return null;
-  }
-
-  private static String name(EntryId last) {
-    return String.format(Locale.ROOT, "%020d-%020d%s", last.index(), last.term(), SUFFIX);
-  }
-
-  private static @Nullable EntryId idOf(String name) {
-    if (!name.matches("[0-9]{20}-[0-9]{20}\\" + SUFFIX)) {
-      return null;
-    }
-    try {
-      long term = Long.parseLong(name, DIGITS + 1, 2 * DIGITS + 1, 10);
-      return new EntryId(Long.parseLong(name, 0, DIGITS, 10), term);
-    } catch (NumberFormatException e) {
-      return null; // over every number that we write
-    }
   }
 
   /** The last index of the newest one, whole or not; 0 if there is none. */

@@ -148,8 +148,18 @@ final class LogCommand {
       return WHOLE;
     } catch (IOException e) {
       say(e);
-      return NewerFormatException.caused(e) ? NOT_READ : DAMAGED;
+      return NewerFormatException.caused(e) || isOfTheSystem(e) ? NOT_READ : DAMAGED;
     }
+  }
+
+  /** A file that the system does not hand over may be whole. */
+  private static boolean isOfTheSystem(IOException error) {
+    for (Throwable at = error; at != null; at = at.getCause()) {
+      if (at instanceof IOException && !(at instanceof StorageException)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private @Nullable LogInspector open(Path directory) {

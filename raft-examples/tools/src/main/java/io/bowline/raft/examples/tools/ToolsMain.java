@@ -18,7 +18,8 @@ import picocli.CommandLine.Command;
       FoundingCommand.class,
       SnapshotCommand.class,
       LogCommand.class,
-      RenewCommand.class
+      RenewCommand.class,
+      RecoverCommand.class
     },
     description = "The simulator of Bowline at work, and what is done to a stopped directory.")
 final class ToolsMain {

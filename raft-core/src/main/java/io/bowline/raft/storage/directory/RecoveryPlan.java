@@ -1,0 +1,198 @@
+package io.bowline.raft.storage.directory;
+
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
+import io.bowline.raft.storage.directory.RecoveryWish.Range;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Decides what a recovery keeps, or refuses it (identity 19); changes nothing. */
+final class RecoveryPlan {
+  /** As a voter compares logs (§5.4.1). */
+  private static final Comparator<EntryId> LATER =
+      Comparator.comparingLong(EntryId::term).thenComparingLong(EntryId::index);
+
+  private final StoppedDirectory directory;
+  private final Identity old;
+  private final Membership record;
+  private final Remains remains;
+  private final RecoveryWish wish;
+  private final List<String> survivors = new ArrayList<>();
+
+  RecoveryPlan(StoppedDirectory directory, Remains remains, RecoveryWish wish) throws IOException {
+    this.directory = directory;
+    this.old = directory.identity;
+    this.remains = remains;
+    this.wish = wish;
+    Membership found = old.founding().record();
+    if (found == null || !old.founding().mayHaveLog()) {
+      throw refused(
+          Reason.NOT_FOUNDED,
+          "was never complete under a founding (it is "
+              + old.founding().state()
+              + "), and holds nothing to go on from: recover a member, or see"
+              + " docs/operations/founding.md");
+    }
+    this.record = found;
+    for (Path other : wish.others()) {
+      compare(other);
+    }
+    requireGivenUp();
+    if (wish.applied() > remains.last().index()) {
+      throw refused(
+          Reason.STATE_AHEAD,
+          "has a log that is whole up to "
+              + remains.last()
+              + ", and a state machine that holds "
+              + wish.applied()
+              + ": empty the machine's store, which is then built anew, and leave --applied out");
+    }
+  }
+
+  private DirectoryRefusedException refused(Reason reason, String why) {
+    return new DirectoryRefusedException(reason, directory.path + " " + why);
+  }
+
+  private void compare(Path path) throws IOException {
+    try (StoppedDirectory other = StoppedDirectory.open(directory.disk, path, "recover")) {
+      Founding theirs = other.identity.founding();
+      if (!theirs.mayHaveLog() || theirs.excludes(old.founding())) {
+        throw refused(
+            Reason.NO_SURVIVOR,
+            "is of founding "
+                + old.founding().id()
+                + ", and "
+                + path
+                + (theirs.mayHaveLog() ? " of founding " + theirs.id() : " of none")
+                + ": if that one was recovered already, join it; else leave it out");
+      }
+      EntryId last = Remains.of(other).last();
+      String told = other.identity.node() + " in " + path + " ends at " + last;
+      if (LATER.compare(last, remains.last()) > 0) {
+        throw refused(
+            Reason.BETTER_SURVIVOR,
+            "ends at " + remains.last() + ", and " + told + ": recover that one, and join it");
+      }
+      survivors.add(told);
+    }
+  }
+
+  private void requireGivenUp() throws DirectoryRefusedException {
+    String damage = remains.damage();
+    if (damage == null && wish.givenUp() != null) {
+      throw refused(Reason.NOT_DAMAGED, "is whole: leave --give-up " + wish.givenUp() + " out");
+    }
+    if (damage != null && !lost().equals(wish.givenUp())) {
+      throw refused(
+          Reason.DAMAGED,
+          "is damaged ("
+              + damage
+              + "). Nothing behind a gap can be applied, so it goes on from "
+              + remains.last()
+              + " only: recover another survivor, or lose the rest by --give-up "
+              + lost());
+    }
+  }
+
+  /** Where the end of the log is gone, nobody knows how long it was: one index at least. */
+  private Range lost() {
+    long first = remains.last().index() + 1;
+    return new Range(first, Math.max(first, remains.lastSeen()));
+  }
+
+  /** The last index that is kept. */
+  private long kept() {
+    return wish.dropsTail() ? Math.max(remains.commit(), wish.applied()) : remains.last().index();
+  }
+
+  private EntryId entry() {
+    BallotSlot slot = remains.ballot();
+    long term = Math.max(remains.highestTerm(), slot == null ? 0 : slot.ballot().term());
+    return new EntryId(kept() + 1, term + 1);
+  }
+
+  private Membership newest() {
+    return remains.membershipAt(remains.last().index(), record);
+  }
+
+  /** As it was described last; one that was removed, or is not added yet, as it was made. */
+  private Member self() {
+    Member found =
+        Stream.of(
+                newest().member(new Peer(old.node(), old.incarnation())),
+                newest().member(old.node()),
+                old.list().member(old.node()))
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElseThrow();
+    String address = wish.address();
+    return (address == null ? found : found.at(address)).as(Member.Role.VOTER);
+  }
+
+  /**
+   * Of the recovered directory. Its record has the settings of the old one: they are those at index
+   * 0, from where every replica applies the old entries.
+   */
+  Identity identity(RandomGenerator random) {
+    Incarnation drawn = Incarnation.draw(random);
+    Membership alone = new Membership(List.of(self().named(drawn)), record.settings());
+    Identity.Past past = old.past().and(new Identity.Recovered(FoundingId.of(record), entry()));
+    return old.reborn(drawn, Founding.complete(alone), past, random.nextLong());
+  }
+
+  /** For the operator, a line for each fact. */
+  String text() {
+    StringBuilder text = new StringBuilder();
+    line(text, "recovers", old.node() + " of group " + old.group() + ", cluster " + old.cluster());
+    line(text, "was", "directory " + old.incarnation() + " of founding " + old.founding().id());
+    line(text, "members", newest().members().stream().map(m -> m.id() + " " + m.role()).toList());
+    line(text, "last", remains.last() + ", known committed up to " + remains.commit());
+    if (old.fenced()) {
+      line(text, "fence", old.fence());
+    }
+    if (remains.ballot() == null) {
+      line(text, "ballot", "lost");
+    }
+    line(text, "survivors", survivors.isEmpty() ? "none shown" : String.join("; ", survivors));
+    line(text, "keeps", "all up to " + kept());
+    if (kept() < remains.last().index()) {
+      Range tail = new Range(kept() + 1, remains.last().index());
+      line(text, "drops", tail + ", which may have been acknowledged");
+    }
+    if (remains.damage() != null) {
+      line(text, "gives up", lost() + " (" + remains.damage() + ")");
+    }
+    if (!remains.spoilt().isEmpty()) {
+      line(text, "removes", "the snapshots at " + remains.spoilt() + ", which are not whole");
+    }
+    line(text, "appends", entry() + ": " + old.node() + " at " + self().address() + " alone");
+    return text.toString();
+  }
+
+  /** The same, with what has become of it. */
+  String audit(Identity next) {
+    StringBuilder text = new StringBuilder(text());
+    line(text, "is", "directory " + next.incarnation() + " of founding " + next.founding().id());
+    line(text, "note", wish.note());
+    return text.toString();
+  }
+
+  private static void line(StringBuilder text, String name, @Nullable Object value) {
+    text.append(String.format(Locale.ROOT, "%-12s %s", name, value)).append('\n');
+  }
+}

@@ -1,0 +1,31 @@
+package io.bowline.raft.storage.snapshot;
+
+import io.bowline.raft.model.EntryId;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** The names of snapshots' files: index and term of the last entry, so that they sort by age. */
+public final class SnapshotNames {
+  private static final String SUFFIX = ".snapshot";
+  private static final int DIGITS = 20;
+
+  private SnapshotNames() {}
+
+  /** Of the file of the snapshot that ends there. */
+  public static String name(EntryId last) {
+    return String.format(Locale.ROOT, "%020d-%020d%s", last.index(), last.term(), SUFFIX);
+  }
+
+  /** Null for the name of any other file. */
+  static @Nullable EntryId idOf(String name) {
+    if (!name.matches("[0-9]{20}-[0-9]{20}\\" + SUFFIX)) {
+      return null;
+    }
+    try {
+      long term = Long.parseLong(name, DIGITS + 1, 2 * DIGITS + 1, 10);
+      return new EntryId(Long.parseLong(name, 0, DIGITS, 10), term);
+    } catch (NumberFormatException e) {
+      return null; // over every number that we write
+    }
+  }
+}
