@@ -24,7 +24,7 @@ final class CounterMain extends ClientCommands {
   void serve(
       @Parameters(paramLabel = "ID", description = "Which of the nodes.") String id,
       @Option(names = "--data", required = true, description = "Its directory.") Path data,
-      @Option(names = "--first", description = "All found the group together.") boolean first,
+      @CommandLine.Mixin Start start,
       @Option(names = "--child", hidden = true) boolean child)
       throws Exception {
     Counters counters = new Counters();
@@ -33,7 +33,7 @@ final class CounterMain extends ClientCommands {
     try (RaftHost host = builder.node(NodeId.of(id)).transport(transport).open()) {
       var group = host.group(GROUP, counters).directory(data);
       group.commands(Counters.COMMANDS).replies(Counters.COUNTS);
-      var node = first ? group.bootstrapOrResume(membership()) : group.resume();
+      var node = start.open(group, membership());
       NodeReports.serve(node, counters, child);
     }
   }

@@ -4,6 +4,7 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
 import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.Operator;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
@@ -23,11 +24,15 @@ import me.tongfei.progressbar.ProgressBarStyle;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Three processes count words, lose their leader half-way, and lose no word. */
+/** Three processes count words, lose their leader, get other members, and lose no word. */
 @picocli.CommandLine.Command(
     name = "demo",
-    description = "Counts the words of files on three nodes and kills the leader half-way.")
+    description =
+        "Counts the words of files on three nodes, kills the leader, adds and replaces a node.")
 final class Demo implements Callable<Integer> {
+  private static final int FOUNDERS = 3;
+  private static final int ADDED = 3;
+  private static final int SUCCESSOR = 4;
   private static final long MAX_BYTES = 1 << 20;
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final long POLL_NANOS = 20_000_000;
@@ -50,13 +55,13 @@ final class Demo implements Callable<Integer> {
             ? Words.read(Words.projectFiles(), MAX_BYTES)
             : Words.read(files, Long.MAX_VALUE);
     LocalCluster.wipe(directory);
-    try (LocalCluster cluster = new LocalCluster(directory, 3, Demo::command)) {
+    try (LocalCluster cluster = new LocalCluster(directory, SUCCESSOR + 1, Demo::command)) {
       System.out.printf(
-          "%,d words in %d files; three processes, data in %s%n",
+          "%,d words in %d files; three members, data in %s%n",
           words.words().size(), words.files(), directory);
-      cluster.startAll();
+      cluster.startAll(); // the last two only wait until they are wanted
       cluster.awaitLeader(PATIENCE);
-      try (WordLoad load = new WordLoad(words.words(), cluster.addresses())) {
+      try (WordLoad load = new WordLoad(words.words(), cluster.addresses().subList(0, FOUNDERS))) {
         return run(cluster, words, load);
       }
     }
@@ -66,13 +71,15 @@ final class Demo implements Callable<Integer> {
   private static List<String> command(LocalCluster cluster, int number) {
     List<String> nodes = new ArrayList<>();
     for (int i = 0; i < cluster.size(); i++) {
-      nodes.add(cluster.name(i) + "=" + cluster.addresses().get(i));
+      if (number < FOUNDERS ? i < FOUNDERS : i == number) {
+        nodes.add(cluster.name(i) + "=" + cluster.addresses().get(i));
+      }
     }
     List<String> arguments = new ArrayList<>();
     arguments.add("serve");
     arguments.add("--child");
     if (!cluster.wasStarted(number)) {
-      arguments.add("--first");
+      arguments.add(number < FOUNDERS ? "--first" : "--join");
     }
     arguments.add("--nodes=" + String.join(",", nodes));
     arguments.add("--data=" + cluster.data(number));
@@ -83,29 +90,51 @@ final class Demo implements Callable<Integer> {
   private int run(LocalCluster cluster, Words words, WordLoad load) throws Exception {
     int killed;
     long killedNanos;
+    List<String> changes = new ArrayList<>();
     try (ProgressBar bar = progress(words.words().size())) {
       load.start();
-      follow(load, words.words().size() / 3, bar);
+      follow(load, words.words().size() / 4, bar);
       takeSnapshots(cluster);
-      follow(load, words.words().size() / 2, bar);
+      follow(load, words.words().size() / 3, bar);
       killed = cluster.awaitLeader(PATIENCE);
       killedNanos = System.nanoTime();
       cluster.process(killed).kill();
+      load.ease();
       bar.setExtraMessage(cluster.name(killed) + " led and was killed");
       cluster.awaitLeader(PATIENCE); // before the restart, so that the others did it alone
       cluster.start(killed);
       bar.setExtraMessage(cluster.name(killed) + " is back");
+      for (String wish : wishes(cluster, killed)) {
+        String answer = Operator.wish(cluster, wish, PATIENCE);
+        changes.add(
+            String.format(Locale.ROOT, "%s, at word %,d: %s", wish, load.settled(), answer));
+        bar.setExtraMessage(wish);
+      }
+      load.hurry();
       follow(load, words.words().size(), bar);
     }
     Report back = awaitEqual(cluster, killed);
+    awaitEqual(cluster, ADDED);
+    awaitEqual(cluster, SUCCESSOR);
     Map<String, Long> counted = countsOf(cluster);
     print(load, killedNanos, cluster.name(killed), back);
+    changes.forEach(change -> print("members", "%s", change));
     return verdict(words, counted, load);
+  }
+
+  /** A fourth member, and a new machine for one of the two that were not killed. */
+  private static List<String> wishes(LocalCluster cluster, int killed) {
+    String old = cluster.name((killed + 1) % FOUNDERS);
+    return List.of("add " + at(cluster, ADDED), "replace " + old + " " + at(cluster, SUCCESSOR));
+  }
+
+  private static String at(LocalCluster cluster, int number) {
+    return cluster.name(number) + " " + cluster.addresses().get(number);
   }
 
   /** While the words go on. A node takes them by itself, too, once its log has become longer. */
   private static void takeSnapshots(LocalCluster cluster) throws IOException {
-    for (int number = 0; number < cluster.size(); number++) {
+    for (int number = 0; number < FOUNDERS; number++) {
       String answer = cluster.process(number).ask("snapshot", PATIENCE).orElse("no answer");
       if (!answer.startsWith("Taken")) {
         throw new IOException(cluster.name(number) + " took no snapshot: " + answer);
@@ -131,25 +160,26 @@ final class Demo implements Callable<Integer> {
     bar.stepTo(load.settled());
   }
 
-  /** Waits until the restarted node has applied what the leader has, and holds the same counts. */
-  private static Report awaitEqual(LocalCluster cluster, int restarted) throws IOException {
+  /** Waits until that node has applied what the leader has, and holds the same counts. */
+  private static Report awaitEqual(LocalCluster cluster, int node) throws IOException {
     long deadline = System.nanoTime() + PATIENCE.toNanos();
     while (System.nanoTime() < deadline) {
       Optional<Report> leader = cluster.report(cluster.awaitLeader(PATIENCE));
-      Optional<Report> back = cluster.report(restarted);
-      if (leader.isPresent() && back.isPresent() && sameState(leader.get(), back.get())) {
+      Optional<Report> back = cluster.report(node);
+      if (leader.isPresent()
+          && back.isPresent()
+          && sameState(leader.get(), back.get())
+          && (node >= FOUNDERS || back.get().number("snapshot") > 0)) {
         return back.get();
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
-    throw new IOException(
-        cluster.name(restarted) + " did not catch up: see " + cluster.log(restarted));
+    throw new IOException(cluster.name(node) + " did not catch up: see " + cluster.log(node));
   }
 
   private static boolean sameState(Report a, Report b) {
     return a.number("applied") == b.number("applied")
         && a.number("applied") == a.number("commit")
-        && b.number("snapshot") > 0
         && a.text("fingerprint").equals(b.text("fingerprint"));
   }
 
@@ -169,7 +199,7 @@ final class Demo implements Callable<Integer> {
     print("acknowledged", "%,d", load.acknowledged());
     print("retried", "%,d", load.retried());
     print("fail-over gap", "%d ms, after kill -9 of %s", ms(load.gapAfter(killedNanos)), killed);
-    print("throughput", "%,.0f/s, four clients, 256 in flight each", load.perSecond());
+    print("throughput", "%,.0f/s, four clients, up to 256 in flight each", load.perSecond());
     print("latency", "p50 %d ms, p99 %d ms", ms(load.latency(0.5)), ms(load.latency(0.99)));
     print(
         killed,

@@ -5,10 +5,12 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotStatus;
 import io.bowline.raft.examples.lab.ParentLink;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Scanner;
 import java.util.concurrent.CountDownLatch;
 
-/** Prints the state of a node while its process serves. */
+/** Answers a node's parent or its operator while its process serves. */
 final class NodeReports {
   private NodeReports() {}
 
@@ -16,18 +18,35 @@ final class NodeReports {
   static void serve(RaftNode<?, ?> node, Counters counters, boolean child)
       throws IOException, InterruptedException {
     if (child) {
+      AdminConsole console = new AdminConsole(node, System.err::println);
       ParentLink.serve(
           question ->
-              question.equals("snapshot")
-                  ? node.snapshot().join().toString()
-                  : report(node, counters));
+              switch (question) {
+                case "status" -> report(node, counters);
+                case "snapshot" -> node.snapshot().join().toString();
+                default -> console.answer(question).join().replace("\n", " | ");
+              });
       return;
     }
     CountDownLatch stopped = new CountDownLatch(1);
     Thread main = Thread.currentThread();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> closeWith(main, stopped), "stop"));
-    System.out.println("serving " + node.group() + "; stop it with Ctrl-C");
+    System.out.println("serving " + node.group() + "; type help, or stop it with Ctrl-C");
+    Thread typed = new Thread(() -> listen(new AdminConsole(node, System.out::println)), "console");
+    typed.setDaemon(true);
+    typed.start();
     stopped.await();
+  }
+
+  /** Reads on while a wish runs, which may be cancelled. The node needs no terminal to serve. */
+  private static void listen(AdminConsole console) {
+    Scanner lines = new Scanner(System.in, StandardCharsets.UTF_8);
+    while (lines.hasNextLine()) {
+      String line = lines.nextLine();
+      if (!line.isBlank()) {
+        var unused = console.answer(line).thenAccept(System.out::println);
+      }
+    }
   }
 
   /** Lets the main thread close the node, and the JVM end only then. */
@@ -59,6 +78,10 @@ final class NodeReports {
         + status.lastApplied()
         + " named="
         + status.membership().members().stream().filter(m -> m.incarnation() != null).count()
+        + " members="
+        + status.membershipIndex()
+        + " removed="
+        + status.removedAt().orElse(0)
         + " snapshot="
         + (snapshot == null ? 0 : snapshot.index())
         + " counters="

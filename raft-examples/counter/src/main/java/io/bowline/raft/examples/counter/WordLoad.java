@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class WordLoad implements AutoCloseable {
   private static final int CLIENTS = 4;
   private static final int IN_FLIGHT = 256;
+  private static final int EASED_IN_FLIGHT = 4;
   private static final long RETRY_MILLIS = 10;
 
   private final List<String> words;
@@ -29,6 +30,11 @@ final class WordLoad implements AutoCloseable {
   private final LongAdder refusals = new LongAdder();
   private final long[] sentNanos;
   private final long[] doneNanos;
+
+  /** A client for each call that it has not made; guarded by this, as {@code eased} is. */
+  private final List<RaftClient<Command, List<Count>>> resting = new ArrayList<>();
+
+  private boolean eased;
   private volatile String lastProblem = "none";
 
   WordLoad(List<String> words, List<String> addresses) {
@@ -81,7 +87,29 @@ final class WordLoad implements AutoCloseable {
       lastProblem = failure == null ? String.valueOf(outcome) : failure.toString();
     }
     settled.incrementAndGet();
-    sendNext(client);
+    if (!rests(client)) {
+      sendNext(client);
+    }
+  }
+
+  private synchronized boolean rests(RaftClient<Command, List<Count>> client) {
+    return eased && resting.size() < CLIENTS * IN_FLIGHT - EASED_IN_FLIGHT && resting.add(client);
+  }
+
+  /** Few calls are in flight from now on, so that the words outlast what is done meanwhile. */
+  synchronized void ease() {
+    eased = true;
+  }
+
+  /** Ends {@link #ease}. */
+  void hurry() {
+    List<RaftClient<Command, List<Count>>> woken;
+    synchronized (this) {
+      eased = false;
+      woken = List.copyOf(resting);
+      resting.clear();
+    }
+    woken.forEach(this::sendNext);
   }
 
   /** How many words have come to an end. */

@@ -135,7 +135,9 @@ public final class LocalCluster implements AutoCloseable {
 
   /** What a node says of itself; empty if it does not answer. */
   public Optional<Report> report(int number) {
-    return process(number).ask("status", PATIENCE).map(Report::parse);
+    return wasStarted(number)
+        ? process(number).ask("status", PATIENCE).map(Report::parse)
+        : Optional.empty();
   }
 
   /** The node that leads in the highest term among those that answer. */

@@ -1,0 +1,165 @@
+package io.bowline.raft.examples.counter;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.stream.Collectors.joining;
+
+import io.bowline.raft.RaftAdmin;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.CatchUp;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.NodeId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/** What an operator types into the terminal of a node: one line for each wish of RaftAdmin. */
+final class AdminConsole {
+  static final String HELP =
+      """
+      members | cancel
+      add ID HOST:PORT | add-learner ID HOST:PORT | replace OLD ID HOST:PORT | move ID HOST:PORT
+      promote ID | demote ID | remove ID | remove-learner ID | describe ID PRIORITY [ATTRIBUTE...]
+      set session-seconds|sessions|replies-per-session|reply-bytes|lease-millis NUMBER
+      raise-feature-level LEVEL | raise-application-level LEVEL
+      a wish takes --at=INDEX --within=SECONDS --within-bytes=BYTES --force""";
+
+  private final RaftNode<?, ?> node;
+  private final Consumer<String> progress;
+
+  AdminConsole(RaftNode<?, ?> node, Consumer<String> progress) {
+    this.node = node;
+    this.progress = progress;
+  }
+
+  /** The answer to that line, when there is one; never fails. */
+  CompletableFuture<String> answer(String line) {
+    CompletableFuture<String> answer;
+    try {
+      answer = run(line);
+    } catch (IllegalArgumentException | ArithmeticException e) {
+      answer = CompletableFuture.failedFuture(e);
+    }
+    return answer.exceptionally(
+        e -> {
+          Throwable cause = e instanceof CompletionException ? e.getCause() : e;
+          return "not understood: " + (cause == null ? e : cause.getMessage()) + "; try help";
+        });
+  }
+
+  private CompletableFuture<String> run(String line) {
+    RaftAdmin admin = node.admin().onProgress(eachSecond());
+    List<String> words = new ArrayList<>();
+    for (String word : line.trim().split("\\s+", -1)) {
+      if (word.startsWith("--")) {
+        admin = with(admin, word);
+      } else {
+        words.add(word);
+      }
+    }
+    if (words.equals(List.of("help"))) {
+      return completedFuture(HELP);
+    } else if (words.equals(List.of("members"))) {
+      return node.status().thenApply(MemberLines::of);
+    } else if (words.equals(List.of("cancel"))) {
+      admin.cancel();
+      return completedFuture("the wish that waits here, if any, is cancelled");
+    }
+    return wish(admin, words).thenApply(AdminConsole::text);
+  }
+
+  /** It is told with each heartbeat: more often than anybody reads. */
+  private Consumer<CatchUp> eachSecond() {
+    AtomicLong told = new AtomicLong(System.nanoTime());
+    return now -> {
+      if (System.nanoTime() - told.get() >= TimeUnit.SECONDS.toNanos(1)) {
+        told.set(System.nanoTime());
+        progress.accept(MemberLines.of(now));
+      }
+    };
+  }
+
+  private static RaftAdmin with(RaftAdmin admin, String option) {
+    String value = option.substring(option.indexOf('=') + 1);
+    return switch (option.split("=", 2)[0]) {
+      case "--force" -> admin.forced();
+      case "--at" -> admin.at(Long.parseLong(value));
+      case "--within" -> admin.within(Duration.ofSeconds(Long.parseLong(value)));
+      case "--within-bytes" -> admin.withinBytes(Long.parseLong(value));
+      default -> throw new IllegalArgumentException("there is no option " + option);
+    };
+  }
+
+  private static CompletableFuture<MembershipOutcome> wish(RaftAdmin admin, List<String> w) {
+    String name = w.isEmpty() ? "" : w.get(0);
+    if (name.equals("describe") && w.size() > 2) {
+      return admin.describe(id(w, 1), Integer.parseInt(w.get(2)), w.subList(3, w.size()));
+    }
+    return switch (name + "/" + (w.size() - 1)) {
+      case "add/2" -> admin.add(id(w, 1), w.get(2));
+      case "add-learner/2" -> admin.addLearner(id(w, 1), w.get(2));
+      case "replace/3" -> admin.replace(id(w, 1), id(w, 2), w.get(3));
+      case "move/2" -> admin.move(id(w, 1), w.get(2));
+      case "promote/1" -> admin.promote(id(w, 1));
+      case "demote/1" -> admin.demote(id(w, 1));
+      case "remove/1" -> admin.remove(id(w, 1));
+      case "remove-learner/1" -> admin.removeLearner(id(w, 1));
+      case "set/2" -> set(admin, w.get(1), Long.parseLong(w.get(2)));
+      case "raise-feature-level/1" -> admin.raiseFeatureLevel(Integer.parseInt(w.get(1)));
+      case "raise-application-level/1" -> admin.raiseApplicationLevel(Integer.parseInt(w.get(1)));
+      default -> throw new IllegalArgumentException("'" + String.join(" ", w) + "' is no wish");
+    };
+  }
+
+  private static NodeId id(List<String> words, int at) {
+    return NodeId.of(words.get(at));
+  }
+
+  /** Reads, changes one, and writes at the index that it read: nobody's change is undone. */
+  private static CompletableFuture<MembershipOutcome> set(RaftAdmin admin, String name, long to) {
+    return admin
+        .members()
+        .thenCompose(
+            read -> admin.at(read.index()).set(with(read.membership().settings(), name, to)));
+  }
+
+  private static GroupSettings with(GroupSettings old, String name, long to) {
+    long lifetime = old.sessionLifetimeNanos();
+    int sessions = old.maxSessions();
+    int replies = old.maxRepliesPerSession();
+    long bytes = old.maxReplyBytes();
+    long lease = old.leaseBoundNanos();
+    switch (name) {
+      case "session-seconds" -> lifetime = Duration.ofSeconds(to).toNanos();
+      case "sessions" -> sessions = Math.toIntExact(to);
+      case "replies-per-session" -> replies = Math.toIntExact(to);
+      case "reply-bytes" -> bytes = to;
+      case "lease-millis" -> lease = Duration.ofMillis(to).toNanos();
+      default -> throw new IllegalArgumentException("there is no setting " + name);
+    }
+    return new GroupSettings(
+        lifetime, sessions, replies, bytes, lease, old.featureLevel(), old.applicationLevel());
+  }
+
+  private static String text(MembershipOutcome outcome) {
+    if (outcome instanceof MembershipOutcome.Done done) {
+      return "done at index " + done.index() + ": " + text(done.membership());
+    } else if (outcome instanceof MembershipOutcome.Conflict other) {
+      return "conflict with index " + other.index() + ": " + text(other.membership());
+    } else if (outcome instanceof MembershipOutcome.Refused refused) {
+      return "refused " + refused.reason() + ": " + refused.message();
+    }
+    MembershipOutcome.Unknown unknown = (MembershipOutcome.Unknown) outcome;
+    return "unknown: " + unknown.reason() + "; ask the leader with --at=" + unknown.readIndex();
+  }
+
+  private static String text(Membership members) {
+    return members.members().stream().map(m -> m.id() + " " + m.role()).collect(joining(", "));
+  }
+}

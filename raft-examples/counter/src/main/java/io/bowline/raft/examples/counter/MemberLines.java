@@ -1,0 +1,73 @@
+package io.bowline.raft.examples.counter;
+
+import io.bowline.raft.MemberStatus;
+import io.bowline.raft.NodeStatus;
+import io.bowline.raft.model.CatchUp;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Member;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** What a node knows of its members, for a person. */
+final class MemberLines {
+  private MemberLines() {}
+
+  /** A line for the group and one for each member; a leader knows more of them. */
+  static String of(NodeStatus status) {
+    StringBuilder head = new StringBuilder("index " + status.membershipIndex());
+    head.append(status.leader() == null ? ", no leader" : ", leader " + status.leader());
+    status.mayFail().ifPresent(spare -> head.append(", voters that may fail: ").append(spare));
+    status.removedAt().ifPresent(at -> head.append(", this node was removed at index ").append(at));
+    if (status.founding().state() != Founding.State.COMPLETE) {
+      head.append("; ").append(status.founding().text());
+    }
+    List<String> lines = new ArrayList<>(List.of(head.toString()));
+    if (status.members().isEmpty()) {
+      status.membership().members().forEach(member -> lines.add(of(member)));
+    }
+    status.members().forEach(member -> lines.add(of(member)));
+    return String.join("\n", lines);
+  }
+
+  private static String of(Member member) {
+    return "%s %s %s %.8s%s%s"
+        .formatted(
+            member.id(),
+            member.role(),
+            member.address(),
+            member.incarnation() == null ? "-" : member.incarnation(),
+            member.priority() == 0 ? "" : " priority " + member.priority(),
+            member.attributes().isEmpty() ? "" : " " + member.attributes());
+  }
+
+  private static String of(MemberStatus seen) {
+    if (seen.replication() == MemberStatus.Replication.LEADER) {
+      return of(seen.member()) + ": leads, applied " + seen.applied();
+    }
+    return String.format(
+        Locale.ROOT,
+        "%s: %s, %s, match %d, applied %d, lacks %d entries, %d bytes%s%s",
+        of(seen.member()),
+        seen.lastHeard().map(ago -> "heard " + ago.toMillis() + " ms ago").orElse("never heard"),
+        seen.replication(),
+        seen.matchIndex(),
+        seen.applied(),
+        seen.lagEntries(),
+        seen.lagBytes(),
+        seen.transfer()
+            .map(work -> ", snapshot: " + work.doneBytes() + " of " + work.totalBytes() + " bytes")
+            .orElse(""),
+        seen.trouble().map(trouble -> "; " + trouble).orElse(""));
+  }
+
+  static String of(CatchUp now) {
+    return String.format(
+        Locale.ROOT,
+        "%s catches up: %,d bytes sent, %,d a second, %,d entries to go",
+        now.id(),
+        now.bytes(),
+        now.bytesPerSecond(),
+        now.lagEntries());
+  }
+}

@@ -1,0 +1,100 @@
+package io.bowline.raft.examples.counter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Each line that an operator types reaches the wish that it names. */
+class AdminConsoleTest {
+  @TempDir Path directory;
+  private RaftHost first;
+  private RaftHost second;
+  private RaftNode<?, ?> node;
+  private AdminConsole console;
+
+  @BeforeEach
+  void open() throws RaftException {
+    first = host("n1");
+    second = host("n2");
+    node = group(first).bootstrap(Membership.of(Member.voter(first.node(), first.address())));
+    console = new AdminConsole(node, progress -> {});
+    await().until(() -> type("describe n1 2 zone=a").startsWith("done"));
+  }
+
+  @AfterEach
+  void close() {
+    first.close();
+    second.close();
+  }
+
+  private static RaftHost host(String id) throws RaftException {
+    return RaftHost.builder()
+        .cluster(ClusterId.of("counter"))
+        .node(NodeId.of(id))
+        .transport(GrpcTransport.builder().listen("127.0.0.1:0").build())
+        .open();
+  }
+
+  private GroupBuilder<?, ?> group(RaftHost host) {
+    return host.group(ClientCommands.GROUP, new Counters())
+        .commands(Counters.COMMANDS)
+        .replies(Counters.COUNTS)
+        .directory(directory.resolve(host.node().value()));
+  }
+
+  private String type(String line) {
+    return console.answer(line).join();
+  }
+
+  @Test
+  void aSecondNodeComesAndGoes() throws RaftException {
+    group(second).join();
+
+    assertThat(type("add-learner n2 " + second.address())).endsWith("n1 VOTER, n2 LEARNER");
+    assertThat(type("remove n2")).startsWith("refused WRONG_ROLE: ");
+    assertThat(type("promote n2")).endsWith("n1 VOTER, n2 VOTER");
+    assertThat(type("members").lines())
+        .satisfiesExactly(
+            head -> assertThat(head).endsWith("leader n1, voters that may fail: 0"),
+            n1 -> assertThat(n1).contains("n1 VOTER", "priority 2 [zone=a]: leads"),
+            n2 -> assertThat(n2).contains("n2 VOTER " + second.address(), "ms ago, REPLICATE"));
+    assertThat(type("demote n2")).endsWith("n1 VOTER, n2 LEARNER");
+    assertThat(type("remove-learner n2 --at=0")).startsWith("conflict with index");
+    assertThat(type("remove-learner n2")).matches("done at index \\d+: n1 VOTER");
+  }
+
+  @Test
+  void aSettingChangesAloneAndAWishThatWaitsIsCancelled() {
+    assertThat(type("set sessions 77")).startsWith("done");
+    assertThat(type("set session-seconds 5")).startsWith("done");
+    CompletableFuture<String> waits = console.answer("add n2 " + second.address());
+    type("cancel");
+
+    assertThat(waits.join()).startsWith("refused CANCELLED");
+    assertThat(node.status().join().membership().settings())
+        .extracting("maxSessions", "sessionLifetimeNanos", "maxRepliesPerSession")
+        .containsExactly(77, 5_000_000_000L, 4_096);
+  }
+
+  @Test
+  void whatIsNotUnderstoodIsSaidSo() {
+    assertThat(type("add n2")).isEqualTo("not understood: 'add n2' is no wish; try help");
+    assertThat(type("set colour 3")).contains("not understood: there is no setting colour");
+    assertThat(type("remove n1 --quickly")).contains("there is no option --quickly");
+  }
+}
