@@ -111,7 +111,7 @@ final class Leader implements Role {
     }
   }
 
-  /** thesis §4.2.2: a leader that does not vote any more makes room, and says for whom. */
+  /** protocol 26: a leader that does not vote any more makes room, and says for whom. */
   private Role next() {
     if (!changes.leavesTheLeader()) {
       return this;

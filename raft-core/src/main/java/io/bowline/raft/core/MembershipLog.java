@@ -22,7 +22,7 @@ final class MembershipLog {
 
   private final Peer self;
 
-  /** The first one stands in for one that was lost with the snapshots (durability P6). */
+  /** The first one stands in for one that was lost with the snapshots (protocol 27). */
   private boolean isGuessed;
 
   private boolean selfIsRemoved;
@@ -169,7 +169,7 @@ final class MembershipLog {
   }
 
   /**
-   * Voters campaign, and who was one until a membership that may not be committed (thesis §4.2.2).
+   * Voters campaign, and who was one until a membership that may not be committed (protocol 25).
    *
    * <p>Without the second: n1 of n1 n2 appends that n2 is the only voter, and restarts before n2
    * has that entry. n2 needs the vote of n1, whose log is longer; and n1 would never ask.

@@ -265,7 +265,7 @@ final class Progress {
     }
   }
 
-  /** What it has, and has applied: with a backlog it would be a leader that answers nobody. */
+  /** What it has, and has applied: with a backlog it would answer nobody (protocol 24). */
   long reached() {
     return Math.min(matchIndex, applied);
   }

@@ -48,6 +48,14 @@ class HealthTest {
   }
 
   @Test
+  void aNodeThatWasRemovedServesNeverMore() {
+    health.removed();
+    health.leader(true);
+
+    assertThat(health.trouble(now)).isEqualTo(Trouble.REMOVED);
+  }
+
+  @Test
   void aNodeThatEndedServesNeverMore() {
     health.ended();
     health.leader(true);
