@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What is wrong with an operator's wish whatever the membership is. */
+/** Checks an operator's wish for what is wrong with it whatever the membership is. */
 final class WishCheck {
   /** Each member could be named in four ways. */
   private static final int MOST_CHANGES = 4 * Membership.MAX_MEMBERS;

@@ -79,6 +79,7 @@ class SeamTest {
     ROWS.put("RaftListener.snapshotTaken", Fate.SERVES);
     ROWS.put("RaftListener.membershipChanged", Fate.SERVES);
     ROWS.put("RaftListener.stateRestored", Fate.SERVES);
+    ROWS.put("RaftListener.removed", Fate.SERVES);
     ROWS.put("RaftListener.halted", Fate.SERVES);
     ROWS.put("RaftMetrics.node", Fate.SERVES);
     ROWS.put("Sink.set", Fate.SERVES);

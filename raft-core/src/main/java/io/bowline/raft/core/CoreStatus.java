@@ -62,7 +62,7 @@ public record CoreStatus(
       @Nullable Incarnation stranger) {}
 
   /**
-   * What a peer has last said of itself.
+   * A peer's last word about itself.
    *
    * @param heardNanos when it was last known to be there, on the clock of the steps
    * @param full its disk has no room (durability D-e)

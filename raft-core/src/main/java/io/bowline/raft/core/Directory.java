@@ -2,5 +2,5 @@ package io.bowline.raft.core;
 
 import io.bowline.raft.model.Incarnation;
 
-/** What a node has said of its directory on the connection that is open to it now. */
+/** A node's directory, as it describes it on the connection that is open to it now. */
 public record Directory(Incarnation incarnation, int featureLevel, int applicationLevel) {}

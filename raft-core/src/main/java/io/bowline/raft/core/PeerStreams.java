@@ -9,7 +9,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Who answers where it is dialled, whose connection is open, and what was reset last. */
+/**
+ * The connections to others: who answers where it is dialled, whose is open, which was reset last.
+ */
 final class PeerStreams {
   private final Set<Peer> connected = new LinkedHashSet<>();
   private final Map<NodeId, Directory> met = new LinkedHashMap<>();

@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node does when it learns that its directory was removed (identity 17): it says so, serves
+ * Retires a node that learns that its directory was removed (identity 17): it says so, serves
  * nobody, and stops asking. It still answers who dials it, so that an operator who wants to add it
  * is told why not. Nothing of this is durable: after a start the first member tells it again.
  */

@@ -57,7 +57,7 @@ class RecordTextTest {
         "AppendOwn write=1 id=3@2 membership=none replicatedTime=0",
         "MembershipChanged index=3 membership={n1#a!5^2/host:9001 n2:learner n3:leaving#b"
             + " | GroupSettings{sessionLifetimeNanos=1000ms maxSessions=1 maxRepliesPerSession=2"
-            + " maxReplyBytes=3 leaseBoundNanos=0 featureLevel=1}}",
+            + " maxReplyBytes=3 leaseBoundNanos=0 featureLevel=1 applicationLevel=2}}",
       })
   void effectIsReadAsItIsWritten(String line) {
     assertThat(RecordText.write(RecordText.read(line, Effect.class))).isEqualTo(line);
