@@ -35,6 +35,18 @@ public interface CommittedBatch<C, R> {
   long timeNanos();
 
   /**
+   * The group's application level at this command: the same on every replica, never falling along
+   * the log. It can rise between two commands of one batch; when {@link #next} has returned false
+   * it is the level behind the batch. See docs/concepts/evolving-a-codec.md.
+   *
+   * @return from 1, never above {@link GroupBuilder#applicationLevel}; 1 by default, for tests
+   *     without a node
+   */
+  default int applicationLevel() {
+    return 1;
+  }
+
+  /**
    * This command, decoded now from the bytes that every replica holds.
    *
    * @return the command

@@ -37,6 +37,7 @@ public final class GroupBuilder<C, R> {
   private StorageOptions storageOptions = StorageOptions.defaults();
   private RaftListener listener = new RaftListener() {};
   private SnapshotConfig snapshots = SnapshotConfig.defaults();
+  private int applicationLevel = 1;
 
   GroupBuilder(RaftHost host, GroupId group, StateMachine<C, R> stateMachine) {
     this.host = host;
@@ -57,7 +58,7 @@ public final class GroupBuilder<C, R> {
 
   /**
    * Required. Sessions keep replies as they are encoded, within bounds in bytes: a value must have
-   * the same bytes on every replica, and in every version until the feature level is raised.
+   * the same bytes on every replica, and in every version until the application level is raised.
    *
    * @param codec for replies
    * @return this
@@ -120,6 +121,17 @@ public final class GroupBuilder<C, R> {
    */
   public GroupBuilder<C, R> snapshots(SnapshotConfig settings) {
     snapshots = settings;
+    return this;
+  }
+
+  /**
+   * Default: 1. See docs/concepts/evolving-a-codec.md.
+   *
+   * @param level the highest one that codecs and state machine know, with all below it
+   * @return this
+   */
+  public GroupBuilder<C, R> applicationLevel(int level) {
+    applicationLevel = level;
     return this;
   }
 
@@ -245,6 +257,7 @@ public final class GroupBuilder<C, R> {
     problems.given("group", group, "name the group");
     problems.given("stateMachine", stateMachine, "give what is to be replicated");
     problems.given("commands", commands, "give it the codec of commands");
+    problems.within("applicationLevel", applicationLevel, 1, Integer.MAX_VALUE);
     problems.given("replies", replies, "give it the codec of replies");
     problems.unless(
         directory == null ^ storage == null,
@@ -363,7 +376,8 @@ public final class GroupBuilder<C, R> {
             events,
             host.metricsOf(group, world.foreign()),
             given,
-            listensFirst);
+            listensFirst,
+            applicationLevel);
     String place = String.valueOf(directory == null ? storage : directory);
     try {
       return new RaftNode<>(host, group, config, new NodeRuntime(setup), adapter, place);

@@ -31,6 +31,11 @@ final class NodeBatch<C, R> implements CommittedBatch<C, R> {
   }
 
   @Override
+  public int applicationLevel() {
+    return cursor.applicationLevel();
+  }
+
+  @Override
   public C command() {
     cursor.decoding(true);
     C command = commands.decode(cursor.command());

@@ -236,6 +236,17 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
+   * The group's application level, as far as this node has applied its log: a command that is
+   * proposed from now on is applied at this level or a higher one. It may lag, after a restart too,
+   * and so is nothing for {@link StateMachine#apply} to go by. Never blocks.
+   *
+   * @return from 1
+   */
+  public int applicationLevel() {
+    return runtime.applicationLevel();
+  }
+
+  /**
    * A picture of the node; of one that is closed or has halted, the last one.
    *
    * @return completes soon, on the callback executor; what is chained to it should not block, see

@@ -324,22 +324,17 @@ public class Founder {
   final @Nullable Membership made() {
     List<Member> members = new ArrayList<>();
     int level = state.featureLevel();
+    int application = state.applicationLevel();
     for (Member member : list.members()) {
       DirectoryState one = member.id().equals(self) ? state : view(member.id()).answer;
       if (one == null) {
         return null;
       }
       level = Math.min(level, one.featureLevel());
-      members.add(
-          new Member(
-              member.id(),
-              one.incarnation(),
-              member.address(),
-              member.role(),
-              member.priority(),
-              one.featureLevel()));
+      application = Math.min(application, one.applicationLevel());
+      members.add(member.named(one.incarnation()).able(one.featureLevel(), one.applicationLevel()));
     }
-    return new Membership(members, list.settings().withFeatureLevel(level));
+    return new Membership(members, list.settings().withLevels(level, application));
   }
 
   /** The record in the first one's answer, if it is of this list and names me (identity 3). */

@@ -94,11 +94,6 @@ public record GroupSettings(
     return new GroupSettings(TimeUnit.HOURS.toNanos(1), 10_000, 4_096, 0, Membership.FEATURE_LEVEL);
   }
 
-  /** The same with another format. */
-  public GroupSettings withFeatureLevel(int level) {
-    return withLevels(level, applicationLevel);
-  }
-
   /** The same at other levels. */
   public GroupSettings withLevels(int features, int application) {
     return new GroupSettings(

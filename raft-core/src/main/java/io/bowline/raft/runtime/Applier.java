@@ -32,6 +32,9 @@ public interface Applier {
     /** This command's replicated time, ns: the same on every replica, never falling. */
     long timeNanos();
 
+    /** The group's, behind the last entry that this cursor has passed. */
+    int applicationLevel();
+
     /** This command's bytes, read-only. */
     ByteBuffer command();
 

@@ -189,6 +189,11 @@ final class ApplyCursor implements Applier.Commands {
   }
 
   @Override
+  public int applicationLevel() {
+    return sessions.settings().applicationLevel();
+  }
+
+  @Override
   public ByteBuffer command() {
     if (!awaitsReply || command == null) {
       throw new IllegalStateException("next() comes first, and reply() ends it");

@@ -2,6 +2,8 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
@@ -23,10 +25,11 @@ final class ApplyPipeline extends Actor {
     /** Whether there is no state, and only a leader's snapshot can bring it (durability P6). */
     void stateLost(boolean lost);
 
-    void applyFailed(String reason, Throwable cause);
+    void applyFailed(String reason, @Nullable Throwable cause);
   }
 
   private final ReplicatedState state;
+  private final Levels levels;
   private final TailCache tail;
   private final CommittedEntries committed;
   private final PendingProposals pending;
@@ -55,6 +58,7 @@ final class ApplyPipeline extends Actor {
       Listener listener) {
     super(state.stage());
     this.state = state;
+    this.levels = shared.levels;
     this.tail = shared.tail;
     this.committed = new CommittedEntries(tail, storage);
     this.pending = shared.pending;
@@ -71,6 +75,10 @@ final class ApplyPipeline extends Actor {
   /** Once, before anything else: the state begins with the newest snapshot, if there is one. */
   void begin(Membership founding) {
     state.begin(founding);
+    if (!isAble(new MembershipAt(EntryId.ZERO, founding))) {
+      return;
+    }
+    levels.applied(state.settings());
     SnapshotMeta held = state.held();
     if (held != null) {
       restored(held);
@@ -191,6 +199,7 @@ final class ApplyPipeline extends Actor {
   }
 
   private void restored(SnapshotMeta meta) {
+    levels.applied(state.settings());
     pending.covered(meta.last(), outcomes);
     lastApplied = meta.last().index();
     pace.restored(lastApplied);
@@ -219,7 +228,7 @@ final class ApplyPipeline extends Actor {
       if (next == null && !state.lacksEntries()) {
         throw new StorageException("the log does not have it, and no snapshot does");
       }
-      return next;
+      return next == null ? null : belowHigherLevels(next);
     } catch (StorageException e) {
       stop();
       listener.applyFailed(
@@ -231,6 +240,28 @@ final class ApplyPipeline extends Actor {
           e);
       return null;
     }
+  }
+
+  /** What stands before a raise that this node cannot follow; null, and it halts, at the raise. */
+  private @Nullable EntryBatch belowHigherLevels(EntryBatch batch) {
+    for (MembershipAt entry : batch.memberships()) {
+      long index = entry.id().index();
+      if (index > batch.firstIndex() && levels.lack(entry) != null) {
+        return batch.range(batch.firstIndex(), index - 1);
+      } else if (!isAble(entry)) {
+        return null;
+      }
+    }
+    return batch;
+  }
+
+  private boolean isAble(MembershipAt committed) {
+    String lack = levels.lack(committed);
+    if (lack != null) {
+      stop();
+      listener.applyFailed(lack, null);
+    }
+    return lack == null;
   }
 
   private boolean apply(EntryBatch batch) {
@@ -246,6 +277,7 @@ final class ApplyPipeline extends Actor {
       listener.applyFailed(ApplyFailure.reason(cursor, e), e);
       return false;
     }
+    levels.applied(state.settings());
     cursor.tell();
     pending.applied(batch.last(), outcomes);
     lastApplied = batch.lastIndex();

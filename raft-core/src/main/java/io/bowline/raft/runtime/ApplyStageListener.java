@@ -1,5 +1,7 @@
 package io.bowline.raft.runtime;
 
+import org.jspecify.annotations.Nullable;
+
 /** Tells the node what its state machine does, and draws the consequences. */
 final class ApplyStageListener implements ApplyPipeline.Listener {
   private final NodeRuntime node;
@@ -21,7 +23,7 @@ final class ApplyStageListener implements ApplyPipeline.Listener {
   }
 
   @Override
-  public void applyFailed(String reason, Throwable cause) {
+  public void applyFailed(String reason, @Nullable Throwable cause) {
     node.halt(reason, cause);
   }
 }

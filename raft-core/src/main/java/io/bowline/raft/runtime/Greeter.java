@@ -16,7 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +39,9 @@ final class Greeter {
 
     /** A member says that the membership at that index has removed this directory. */
     void removed(long index);
+
+    /** A member says that the group is at levels which this node has not told of. */
+    void tooOld(NodeId witness, GroupWord.TooOld word);
 
     /** Messages pass on a link for entries that this node has dialled. */
     void connected(Peer peer);
@@ -124,21 +126,22 @@ final class Greeter {
     }
   }
 
-  /** Whom it has removed is told so, now or when it dials (identity 17). */
+  /** Whom it has removed or left behind is told so, now or when it dials. */
   void committed(Membership membership) {
     committed = membership;
-    List.copyOf(talks.values()).forEach(this::tellsRemoved);
+    List.copyOf(talks.values()).forEach(this::dismisses);
   }
 
-  private boolean tellsRemoved(Talk talk) {
+  private boolean dismisses(Talk talk) {
     DirectoryState theirs = talk.theirs;
     if (committed == null || theirs == null || talk.link.isDialled()) {
       return false;
     }
-    OptionalLong index = committed.removedAt(theirs.incarnation());
-    index.ifPresent(
-        at -> say(talk, new GroupWord.Removed(group, talk.number, theirs.incarnation(), at)));
-    return index.isPresent();
+    GroupWord word = Dismissal.of(committed, theirs, group, talk.number);
+    if (word != null) {
+      say(talk, word);
+    }
+    return word != null;
   }
 
   private boolean names(@Nullable DirectoryState other) {
@@ -188,6 +191,10 @@ final class Greeter {
       }
     } else if (word.number() != talk.number) {
       return; // about an older hello
+    } else if (word instanceof GroupWord.TooOld old) {
+      if (talk.theirs != null && founder.passes(talk.theirs)) {
+        listener.tooOld(link.peer(), old);
+      }
     } else if (word instanceof GroupWord.Answer answer) {
       answer(talk, answer);
     } else if (word instanceof GroupWord.Confirm confirm) {
@@ -205,7 +212,7 @@ final class Greeter {
     talk.theirs = theirs;
     talk.number = hello.number();
     sayAnswer(talk, theirs);
-    if (tellsRemoved(talk)) {
+    if (dismisses(talk)) {
       return;
     }
     String stale = stale(talk, theirs);
@@ -346,18 +353,9 @@ final class Greeter {
 
   /** A start that cannot follow the one that is remembered is a copy's (identity 12). */
   private @Nullable String stale(Talk talk, DirectoryState theirs) {
-    if (!memory.isStale(theirs.incarnation(), theirs.start())) {
-      return null;
-    }
-    return "node "
-        + talk.link.peer()
-        + " at "
-        + theirs.address()
-        + " started as "
-        + theirs.start()
-        + " of a directory that was seen as "
-        + memory.of(theirs.incarnation())
-        + ": it is a restored copy, which forgot what it promised; see docs/operations/copies.md";
+    return memory.isStale(theirs.incarnation(), theirs.start())
+        ? Copies.theirs(talk.link.peer(), theirs, memory.of(theirs.incarnation()))
+        : null;
   }
 
   /** Whether this node's own file holds the start that they remember of it. */
@@ -367,15 +365,7 @@ final class Greeter {
     }
     listener.isCopy(
         new Peer(talk.link.peer(), theirs.incarnation()),
-        talk.link.peer()
-            + " at "
-            + theirs.address()
-            + " remembers "
-            + remembered
-            + " of this directory, which its file does not hold (now it is "
-            + storage.identity().current()
-            + "): it is a restored copy, which forgot what it promised;"
-            + " see docs/operations/copies.md");
+        Copies.own(talk.link.peer(), theirs, remembered, storage.identity().current()));
     return false;
   }
 

@@ -47,6 +47,9 @@ final class GreetingStage extends Actor {
     /** A member says that the membership at that index has removed this directory. */
     void removed(long index);
 
+    /** A member says that the group is at levels which this node has not told of. */
+    void tooOld(NodeId witness, GroupWord.TooOld word);
+
     /** A connection for entries to that directory is open. */
     void connected(Peer peer);
 
@@ -313,6 +316,11 @@ final class GreetingStage extends Actor {
     @Override
     public void removed(long index) {
       listener.removed(index);
+    }
+
+    @Override
+    public void tooOld(NodeId witness, GroupWord.TooOld word) {
+      listener.tooOld(witness, word);
     }
 
     @Override

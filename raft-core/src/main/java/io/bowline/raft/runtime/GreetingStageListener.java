@@ -8,6 +8,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.DirectoryState;
+import io.bowline.raft.transport.GroupWord;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,11 +17,13 @@ import org.jspecify.annotations.Nullable;
 final class GreetingStageListener implements GreetingStage.Listener {
   private final NodeRuntime node;
   private final NodeMetrics metrics;
+  private final Levels levels;
   private volatile FoundingStatus status;
 
-  GreetingStageListener(NodeRuntime node, NodeMetrics metrics, FoundingStatus status) {
+  GreetingStageListener(NodeRuntime node, SharedParts shared, FoundingStatus status) {
     this.node = node;
-    this.metrics = metrics;
+    this.metrics = shared.metrics;
+    this.levels = shared.levels;
     this.status = status;
   }
 
@@ -47,6 +50,15 @@ final class GreetingStageListener implements GreetingStage.Listener {
   @Override
   public void removed(long index) {
     node.removed(index);
+  }
+
+  @Override
+  public void tooOld(NodeId witness, GroupWord.TooOld word) {
+    String group = "the group, as " + witness + " says,";
+    String lack = levels.lack(word.featureLevel(), word.applicationLevel(), group);
+    if (lack != null) {
+      node.halt(lack, null);
+    }
   }
 
   /** What the core has to know of that directory. */

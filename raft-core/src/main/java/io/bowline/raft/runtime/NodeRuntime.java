@@ -18,7 +18,6 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.NodeEvents.LeaderView;
-import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.transport.DirectoryState;
@@ -61,8 +60,8 @@ public final class NodeRuntime {
   /**
    * Wires a node; {@link #start} sets it going.
    *
-   * @throws StorageException if the state machine holds a state that is not this log's, or the
-   *     snapshots cannot be looked at
+   * @throws StorageException if the state machine holds a state that is not this log's, the
+   *     snapshots cannot be looked at, or either is of a level that this node has not
    */
   public NodeRuntime(NodeSetup setup) throws StorageException {
     this.setup = setup;
@@ -77,27 +76,13 @@ public final class NodeRuntime {
     this.retirement = new Retirement(stages, shared, world, setup.core().electionTimeoutNanos());
     this.end = new NodeEnd(shared.metrics::close);
     this.entrance = new Entrance(shared.mailbox, loop, shared.reports, this::closed);
-    Founder founder = founder(storage.identity(), setup.transport().address());
+    Founder founder = setup.founder();
     this.own = founder.state();
-    this.founding = new GreetingStageListener(this, shared.metrics, founder.status());
-    this.committed = committed();
+    this.founding = new GreetingStageListener(this, shared, founder.status());
+    this.committed = stages.state.committed(storage);
     this.greeting =
         new GreetingStage(group, self, storage, world, founder, shared.peers::counts, founding);
     world.foreign().onFatal(this::outOfMemory);
-  }
-
-  private Founder founder(Identity identity, String address) {
-    Membership list = identity.list();
-    DirectoryState state =
-        new DirectoryState(
-            identity.incarnation(),
-            identity.current(),
-            identity.founding(),
-            list.listHash(),
-            Membership.FEATURE_LEVEL,
-            address);
-    long timeout = setup.core().electionTimeoutNanos();
-    return new Founder(self, state, list, setup.listensFirst(), world.nanoTime(), timeout);
   }
 
   private void outOfMemory(Throwable cause) {
@@ -213,16 +198,6 @@ public final class NodeRuntime {
     }
   }
 
-  /** What is known to be committed: a snapshot stands for it, or the machine's own state. */
-  private @Nullable SnapshotMeta committed() throws StorageException {
-    SnapshotFiles snapshots = storage.snapshots();
-    SnapshotMeta newest = snapshots == null ? null : snapshots.newest();
-    SnapshotMeta held = stages.state.held();
-    boolean isMore =
-        held != null && (newest == null || held.last().index() > newest.last().index());
-    return isMore ? held : newest;
-  }
-
   /** How far the founding of the group is here. Any thread. */
   public FoundingStatus founding() {
     return founding.status();
@@ -322,6 +297,11 @@ public final class NodeRuntime {
   /** The membership in force. Any thread. */
   public Membership membership() {
     return shared.peers.membership();
+  }
+
+  /** The group's, as far as the log is applied here. Any thread. */
+  public int applicationLevel() {
+    return shared.levels.application();
   }
 
   /** The last index whose effect is in the state machine. Any thread. */

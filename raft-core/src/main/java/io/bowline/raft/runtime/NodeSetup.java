@@ -1,9 +1,12 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.CoreConfig;
+import io.bowline.raft.founding.Founder;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.Transport;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param hints a membership that says where else members may be reached; null for none
  * @param listensFirst whether a single member listens for its group before it founds it anew
  *     (identity 10)
+ * @param applicationLevel the highest one that the embedder's code knows
  */
 public record NodeSetup(
     GroupId group,
@@ -26,4 +30,23 @@ public record NodeSetup(
     NodeEvents events,
     NodeMetrics metrics,
     @Nullable Membership hints,
-    boolean listensFirst) {}
+    boolean listensFirst,
+    int applicationLevel) {
+
+  /** Of this start: it says what the directory is, and which levels this process has. */
+  Founder founder() {
+    Identity identity = storage.identity();
+    DirectoryState state =
+        new DirectoryState(
+            identity.incarnation(),
+            identity.current(),
+            identity.founding(),
+            identity.list().listHash(),
+            Membership.FEATURE_LEVEL,
+            applicationLevel,
+            transport.address());
+    long timeout = core.electionTimeoutNanos();
+    return new Founder(
+        core.self(), state, identity.list(), listensFirst, world.nanoTime(), timeout);
+  }
+}

@@ -2,6 +2,10 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
@@ -32,6 +36,7 @@ final class ReplicatedState {
 
   private final NodeWorld environment;
   private final Applier applier;
+  private final Levels levels;
   private final @Nullable SnapshotJob job;
   private final @Nullable StateRestore restore;
   private final @Nullable StoredState stored;
@@ -50,6 +55,7 @@ final class ReplicatedState {
     RaftStorage storage = setup.storage();
     this.environment = setup.world();
     this.applier = setup.applier();
+    this.levels = shared.levels;
     Applier.Durable durable = applier.durable();
     this.stored = durable == null ? null : new StoredState(durable, storage, shared.initial);
     this.sessions =
@@ -81,7 +87,8 @@ final class ReplicatedState {
               environment,
               shared.snapshotPace,
               shared.snapshots,
-              setup.config().compression());
+              setup.config().compression(),
+              levels);
     }
   }
 
@@ -150,6 +157,33 @@ final class ReplicatedState {
   /** The part of the log whose effect the machine had before it was opened; null for none. */
   @Nullable SnapshotMeta held() {
     return stored == null ? null : stored.held();
+  }
+
+  /**
+   * What is known to be committed at the start: a snapshot stands for it, or the machine's own
+   * state; null if neither does.
+   *
+   * @throws StorageException if that, or the founding, is of a level that this node has not
+   */
+  @Nullable SnapshotMeta committed(RaftStorage storage) throws StorageException {
+    SnapshotFiles snapshots = storage.snapshots();
+    SnapshotMeta newest = snapshots == null ? null : snapshots.newest();
+    SnapshotMeta held = held();
+    boolean isMore =
+        held != null && (newest == null || held.last().index() > newest.last().index());
+    SnapshotMeta most = isMore ? held : newest;
+    Founding founding = storage.identity().founding();
+    if (most != null) {
+      levels.require(most.membership());
+    } else if (founding.isComplete() && founding.record() != null) {
+      levels.require(new MembershipAt(EntryId.ZERO, founding.record()));
+    }
+    return most;
+  }
+
+  /** Those of the last membership that was applied. */
+  GroupSettings settings() {
+    return sessions.settings();
   }
 
   boolean isTorn() {

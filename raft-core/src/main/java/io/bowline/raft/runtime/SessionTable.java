@@ -90,6 +90,10 @@ final class SessionTable {
     this.settings = settings;
   }
 
+  GroupSettings settings() {
+    return settings;
+  }
+
   /** Takes the bounds of a membership that is applied; what is over them goes at once. */
   void settings(GroupSettings changed) {
     settings = changed;

@@ -15,6 +15,7 @@ final class SharedParts {
   final Membership initial;
 
   final NodeMetrics metrics;
+  final Levels levels;
   final TailCache tail;
   final Admission admission;
   final Mailbox mailbox;
@@ -39,6 +40,7 @@ final class SharedParts {
     Foreign foreign = world.foreign();
     this.initial = initial(setup.storage().identity());
     this.metrics = new GuardedMetrics(setup.metrics(), foreign);
+    this.levels = new Levels(setup.applicationLevel());
     this.tail = new TailCache(config.tailCacheBytes());
     this.admission = new Admission(config, world::nanoTime);
     this.mailbox = new Mailbox(config, admission, tail::undurableBytes);

@@ -30,6 +30,7 @@ final class StateRestore {
   private final SnapshotThrottle pace;
   private final SnapshotBoard board;
   private final SnapshotCompression own;
+  private final Levels levels;
 
   /** The state after a restore. */
   record Restored(SnapshotMeta meta, SessionTable sessions) {}
@@ -40,13 +41,15 @@ final class StateRestore {
       NodeEnvironment environment,
       SnapshotThrottle pace,
       SnapshotBoard board,
-      SnapshotCompression own) {
+      SnapshotCompression own,
+      Levels levels) {
     this.files = files;
     this.source = source;
     this.environment = environment;
     this.pace = pace;
     this.board = board;
     this.own = own;
+    this.levels = levels;
   }
 
   /** Whether there is a snapshot of more than is applied. */
@@ -115,6 +118,7 @@ final class StateRestore {
       return null;
     }
     try (reader) {
+      levels.require(reader.meta().membership()); // before the machine is given a byte
       SessionTable sessions =
           SessionTable.restore(
               reader.meta().membership().membership().settings(), reader.sessions());

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The four words of a group's handshake on one stream (identity 5, 11, 12): the dialler says hello,
  * is answered, confirms, is confirmed; only then do the group's messages pass. The last two are
- * said between directories that are complete under one founding. A fifth word tells a dialler that
- * it is no member any more.
+ * said between directories that are complete under one founding. Two more words tell a dialler that
+ * it is no member any more, or too old.
  */
 public sealed interface GroupWord {
   /** The group that it is about. */
@@ -65,5 +65,12 @@ public sealed interface GroupWord {
    * at that index, which is committed, has removed the dialler's directory (identity 17).
    */
   record Removed(GroupId group, long number, Incarnation directory, long index)
+      implements GroupWord {}
+
+  /**
+   * By the node that was dialled, in place of a confirmation or at any time later: a committed
+   * membership has these levels, and the dialler's hello has named a lower one.
+   */
+  record TooOld(GroupId group, long number, int featureLevel, int applicationLevel)
       implements GroupWord {}
 }

@@ -162,7 +162,7 @@ class FounderRefusalsTest extends FounderUnderTest {
             LIST.members().stream()
                 .map(m -> new Member(m.id(), null, "x" + m.address(), m.role(), 0, 9))
                 .toList(),
-            LIST.settings().withFeatureLevel(9));
+            LIST.settings().withLevels(9, 8));
 
     assertThat(moved.listHash()).isEqualTo(LIST.listHash());
     assertThat(list(2).listHash()).isNotEqualTo(LIST.listHash());

@@ -12,6 +12,7 @@ import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.transport.DirectoryState;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The rules identity 2 to 5 and 10, one by one: how a group is founded. */
@@ -57,7 +58,7 @@ class FounderTest extends FounderUnderTest {
     answered(
         2,
         new DirectoryState(
-            n2.incarnation(), n2.start(), n2.founding(), n2.listHash(), 0, "elsewhere:9"));
+            n2.incarnation(), n2.start(), n2.founding(), n2.listHash(), 0, 4, "elsewhere:9"));
     answered(3, fresh(3));
 
     Membership record = asked().record();
@@ -67,6 +68,21 @@ class FounderTest extends FounderUnderTest {
         .containsExactly("host1:1", "host2:1", "host3:1");
     assertThat(record.members()).extracting(Member::featureLevel).containsExactly(1, 0, 1);
     assertThat(record.settings().featureLevel()).isZero();
+    assertThat(record.members()).extracting(Member::applicationLevel).containsExactly(1, 4, 1);
+    assertThat(record.settings().applicationLevel()).isEqualTo(1);
+  }
+
+  @Test
+  void whatTheListSaysOfAMemberStandsInTheRecord() {
+    Membership list = Membership.of(Member.voter(id(1), "host1:1").described(3, List.of("zone a")));
+
+    DirectoryState own =
+        new DirectoryState(
+            fresh(1).incarnation(), fresh(1).start(), Founding.FRESH, list.listHash(), 1, "");
+
+    Membership record = new Founder(id(1), own, list, false, 0, 1).made();
+
+    assertThat(record).isEqualTo(list.naming(id(1), fresh(1).incarnation()));
   }
 
   // identity 3

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class GroupSettingsTest {
   /** By all components, so that one that is added later is kept, too. */
   @Test
-  void anotherFeatureLevelChangesNothingElse() throws ReflectiveOperationException {
+  void otherLevelsChangeNothingElse() throws ReflectiveOperationException {
     RecordComponent[] components = GroupSettings.class.getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
     Object[] values = new Object[components.length];
@@ -19,11 +19,11 @@ class GroupSettingsTest {
     }
     GroupSettings before = GroupSettings.class.getDeclaredConstructor(types).newInstance(values);
 
-    GroupSettings after = before.withFeatureLevel(9);
+    GroupSettings after = before.withLevels(9, 9);
 
     for (RecordComponent component : components) {
       Object expected =
-          component.getName().equals("featureLevel") ? 9 : component.getAccessor().invoke(before);
+          component.getName().endsWith("Level") ? 9 : component.getAccessor().invoke(before);
       assertThat(component.getAccessor().invoke(after)).isEqualTo(expected);
     }
   }

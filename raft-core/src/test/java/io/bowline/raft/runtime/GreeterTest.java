@@ -157,10 +157,17 @@ class GreeterTest {
   /** Who could be added. */
   private final Set<NodeId> joining = new LinkedHashSet<>();
 
+  private final List<GroupWord> tooOld = new ArrayList<>();
+
   private final class Connections implements Greeter.Listener {
     @Override
     public void removed(long index) {
       removedAt.add(index);
+    }
+
+    @Override
+    public void tooOld(NodeId witness, GroupWord.TooOld word) {
+      tooOld.add(word);
     }
 
     @Override
@@ -321,6 +328,31 @@ class GreeterTest {
     greeter.said(control, new GroupWord.Removed(GROUP, 77, founder.state().incarnation(), 9));
 
     assertThat(removedAt).containsExactly(9L);
+  }
+
+  @Test
+  void aMemberBelowACommittedLevelIsToldThenAndWheneverItDials() {
+    theyAreComplete();
+    GroupWord old = new GroupWord.TooOld(GROUP, 1, 1, 2);
+    greeter.committed(record);
+    assertThat(fromThem.said).hasSize(1);
+
+    greeter.committed(new Membership(record.members(), record.settings().withLevels(1, 2)));
+    assertThat(fromThem.last()).isEqualTo(old);
+    theyAreComplete();
+
+    assertThat(fromThem.said).hasSize(4).endsWith(old);
+  }
+
+  @Test
+  void onlyADirectoryOfTheSameFoundingIsBelievedThatThisOneIsTooOld() {
+    for (Founding theirs : List.of(Founding.FRESH, Founding.complete(record))) {
+      assertThat(tooOld).isEmpty();
+      Link control = dialled(theirs);
+      greeter.said(control, new GroupWord.TooOld(GROUP, control.last().number(), 2, 1));
+    }
+
+    assertThat(tooOld).hasSize(1);
   }
 
   private DirectoryState startedAs(StartPair start) {

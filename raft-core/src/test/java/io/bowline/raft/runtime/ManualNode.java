@@ -112,7 +112,8 @@ final class ManualNode {
             new Events(),
             metrics,
             null,
-            false);
+            false,
+            1);
     this.runtime = new NodeRuntime(setup);
   }
 

@@ -27,6 +27,7 @@ class StateRestoreTest {
   private final CrashDisk files = new CrashDisk();
   private final CountingDisk disk = new CountingDisk(files);
   private final SnapshotBoard board = new SnapshotBoard(new ManualEnvironment(), new Quiet());
+  private Levels levels = new Levels(1);
   private int pauses;
   private int pausesUntilDescriptors = Integer.MAX_VALUE;
   private byte[] restored = {};
@@ -77,6 +78,19 @@ class StateRestoreTest {
     assertThat(snapshots.kept()).isEmpty();
   }
 
+  /** As a leader's may be, which comes while the node runs. */
+  @Test
+  void oneOfAHigherApplicationLevelIsNeitherGivenToTheMachineNorDamaged() throws Exception {
+    SnapshotFiles snapshots = Snapshots.on(disk);
+    levels = new Levels(0);
+
+    assertThatThrownBy(() -> restore(snapshots).restore(0))
+        .hasMessageContaining("needs application level 1, and this application has level 0");
+
+    assertThat(restored).isEmpty();
+    assertThat(snapshots.kept()).containsExactly(LAST);
+  }
+
   private StateRestore restore(SnapshotFiles snapshots) {
     NodeEnvironment environment =
         new BentEnvironment(NodeEnvironment.real("test", Runnable::run, disk)) {
@@ -103,7 +117,8 @@ class StateRestoreTest {
         environment,
         new SnapshotThrottle(environment, 1 << 30),
         board,
-        SnapshotCompression.NONE);
+        SnapshotCompression.NONE,
+        levels);
   }
 
   static class Quiet implements NodeEvents {

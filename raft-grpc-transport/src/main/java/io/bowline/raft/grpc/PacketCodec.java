@@ -130,6 +130,7 @@ final class PacketCodec {
         case GROUP_ANSWER -> said(in, WordCodec.answer(in.getGroupAnswer()));
         case GROUP_CONFIRM -> said(in, WordCodec.confirm(in.getGroupConfirm()));
         case GROUP_CONFIRMED -> said(in, WordCodec.confirmed(in.getGroupConfirmed()));
+        case GROUP_TOO_OLD -> said(in, WordCodec.tooOld(in.getGroupTooOld()));
         case GROUP_REMOVED -> said(in, WordCodec.removed(in.getGroupRemoved()));
         case REFUSED -> refused(in.getRefused());
         case BODY_NOT_SET -> null;

@@ -7,6 +7,7 @@ import io.bowline.raft.grpc.proto.GroupConfirm;
 import io.bowline.raft.grpc.proto.GroupConfirmed;
 import io.bowline.raft.grpc.proto.GroupHello;
 import io.bowline.raft.grpc.proto.GroupRemoved;
+import io.bowline.raft.grpc.proto.GroupTooOld;
 import io.bowline.raft.grpc.proto.PeerPacket;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
@@ -54,6 +55,13 @@ final class WordCodec {
     } else if (word instanceof GroupWord.Confirmed confirmed) {
       out.setGroupConfirmed(
           GroupConfirmed.newBuilder().setGroup(group).setNumber(confirmed.number()));
+    } else if (word instanceof GroupWord.TooOld old) {
+      out.setGroupTooOld(
+          GroupTooOld.newBuilder()
+              .setGroup(group)
+              .setNumber(old.number())
+              .setFeatureLevel(old.featureLevel())
+              .setApplicationLevel(old.applicationLevel()));
     } else if (word instanceof GroupWord.Removed removed) {
       out.setGroupRemoved(
           GroupRemoved.newBuilder()
@@ -115,6 +123,14 @@ final class WordCodec {
 
   static GroupWord confirmed(GroupConfirmed in) throws IOException {
     return new GroupWord.Confirmed(group(in.getGroup()), number(in.getNumber()));
+  }
+
+  static GroupWord tooOld(GroupTooOld in) throws IOException {
+    return new GroupWord.TooOld(
+        group(in.getGroup()),
+        number(in.getNumber()),
+        Bounds.small("feature_level", in.getFeatureLevel()),
+        Bounds.small("application_level", in.getApplicationLevel()));
   }
 
   static GroupWord removed(GroupRemoved in) throws IOException {

@@ -73,6 +73,7 @@ class WireGoldenTest {
         new Packet.Said(1, new GroupWord.Hello(GROUP, 7, directory(Founding.FRESH))),
         new Packet.Said(
             2, new GroupWord.Answer(GROUP, 7, directory(Founding.complete(RECORD)), remembered)),
+        new Packet.Said(2, new GroupWord.TooOld(GROUP, 7, 2, 3)),
         new Packet.Said(1, new GroupWord.Confirm(GROUP, 7, remembered)),
         new Packet.Said(2, new GroupWord.Confirmed(GROUP, 7)),
         new Packet.Refused(GROUP, "a stranger", false),

@@ -1,0 +1,207 @@
+package io.bowline.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.ConfigException;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.storage.directory.Fixture;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What one node knows of the application level after a restart, by each way to its state. */
+class ApplicationLevelTest {
+  private static final NodeId N1 = NodeId.of("n1");
+  private static final Membership ALONE = Membership.of(Member.voter(N1, "local:1"));
+  private static final String[] WORDS = {"needs application level 2", "has level 1", "upgrade.md"};
+
+  private final LoopbackNetwork network = new LoopbackNetwork();
+  private final CrashDisk disk = new CrashDisk();
+  private final RaftHost host;
+
+  /** "command at level", of all lives. */
+  private final List<String> applied = new CopyOnWriteArrayList<>();
+
+  ApplicationLevelTest() throws RaftException {
+    host =
+        RaftHost.builder()
+            .cluster(ClusterId.of("test"))
+            .node(N1)
+            .transport(network.transport("local:1"))
+            .open();
+  }
+
+  private class Noting implements StateMachine<String, Long>, Snapshottable {
+    @Override
+    public void apply(CommittedBatch<String, Long> batch) {
+      while (batch.next()) {
+        applied.add(batch.command() + " at " + batch.applicationLevel());
+        batch.reply(0L);
+      }
+    }
+
+    @Override
+    public Long query(String query) {
+      return 0L;
+    }
+
+    @Override
+    public StateSnapshot snapshot() {
+      return out -> out.write(1);
+    }
+
+    @Override
+    public void restore(InputStream state) {
+      applied.add("restored");
+    }
+  }
+
+  /** Its records outlive a node. */
+  private final class Durable extends Noting implements DurableState {
+    private final Map<String, StateRecord> records = new ConcurrentHashMap<>();
+
+    @Override
+    public void apply(CommittedBatch<String, Long> batch) {
+      super.apply(batch);
+      store(batch.records());
+    }
+
+    @Override
+    public List<StateRecord> stored() {
+      return records.values().stream().filter(record -> record.value() != null).toList();
+    }
+
+    @Override
+    public void store(List<StateRecord> changes) {
+      changes.forEach(record -> records.put(HexFormat.of().formatHex(record.key()), record));
+    }
+  }
+
+  @AfterEach
+  void close() {
+    host.close();
+    network.close();
+  }
+
+  private GroupBuilder<String, Long> group(Noting machine, int level) {
+    return host.group(GroupId.of("g"), machine)
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .storage(Fixture.on(disk, Fixture.SMALL))
+        .config(OneNode.config().proposalTimeout(Duration.ofSeconds(10)).build())
+        .applicationLevel(level);
+  }
+
+  private static ConditionFactory soon() {
+    return await()
+        .atMost(Duration.ofSeconds(30))
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(5));
+  }
+
+  private static void commit(RaftNode<String, Long> node, String command) {
+    soon().until(() -> OneNode.outcome(node.read("")) instanceof Outcome.Committed);
+    OneNode.committed(node.propose(command));
+  }
+
+  /** Founded at level 1 and raised between two commands; the index of the raise. */
+  private long raised(Noting machine, boolean withSnapshot) throws RaftException {
+    try (RaftNode<String, Long> node = group(machine, 1).bootstrap(ALONE)) {
+      commit(node, "a");
+    }
+    try (RaftNode<String, Long> node = group(machine, 2).resume()) {
+      commit(node, "b");
+      assertThat(node.applicationLevel()).isEqualTo(1);
+      MembershipOutcome outcome = node.admin().raiseApplicationLevel(2).join();
+      commit(node, "c");
+      assertThat(node.applicationLevel()).isEqualTo(2);
+      assertThat(applied).endsWith("b at 1", "c at 2");
+      if (withSnapshot) {
+        assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
+      }
+      applied.clear();
+      return ((MembershipOutcome.Done) outcome).index();
+    }
+  }
+
+  private void goesOn(Noting machine, String... expected) throws RaftException {
+    try (RaftNode<String, Long> node = group(machine, 3).resume()) {
+      commit(node, "d");
+      assertThat(applied).containsExactly(expected);
+      assertThat(node.applicationLevel()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void fromTheLogAnOldOneHaltsJustBeforeTheRaise() throws RaftException {
+    long raise = raised(new Noting(), false);
+
+    try (RaftNode<String, Long> old = group(new Noting(), 1).resume()) {
+      NodeStatus halted = soon().until(() -> old.status().join(), s -> s.haltedBecause() != null);
+      assertThat(halted.haltedBecause()).contains(WORDS).contains("index " + raise);
+      assertThat(halted.lastApplied()).isEqualTo(raise - 1);
+      assertThat(old.applicationLevel()).isEqualTo(1);
+    }
+
+    goesOn(new Noting(), "a at 1", "b at 1", "a at 1", "b at 1", "c at 2", "d at 2");
+  }
+
+  @Test
+  void fromASnapshotAnOldOneIsGivenNothing() throws RaftException {
+    raised(new Noting(), true);
+
+    assertThatThrownBy(group(new Noting(), 1)::resume)
+        .isInstanceOf(RaftException.class)
+        .hasMessageContainingAll(WORDS);
+
+    goesOn(new Noting(), "restored", "d at 2");
+  }
+
+  @Test
+  void withAStateOfItsOwnAnOldOneDoesNotOpen() throws RaftException {
+    Durable machine = new Durable();
+    raised(machine, false);
+
+    assertThatThrownBy(group(machine, 1)::resume).hasMessageContainingAll(WORDS);
+
+    goesOn(machine, "d at 2");
+  }
+
+  @Test
+  void aNewGroupBeginsAtTheLevelOfItsFounders() throws RaftException {
+    try (RaftNode<String, Long> node = group(new Noting(), 2).bootstrap(ALONE)) {
+      commit(node, "a");
+      assertThat(node.applicationLevel()).isEqualTo(2);
+    }
+
+    assertThatThrownBy(group(new Noting(), 1)::resume).hasMessageContainingAll(WORDS);
+
+    goesOn(new Noting(), "a at 2", "a at 2", "d at 2");
+  }
+
+  @Test
+  void levelsBeginWithOne() {
+    assertThatThrownBy(() -> group(new Noting(), 0).bootstrap(ALONE))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining("applicationLevel=0");
+  }
+}

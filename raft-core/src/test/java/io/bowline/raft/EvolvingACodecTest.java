@@ -1,0 +1,154 @@
+package io.bowline.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.Stock.Add;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.storage.StorageOptions;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** docs/concepts/evolving-a-codec.md, walked through by a voter and a learner. */
+class EvolvingACodecTest {
+  private static final NodeId N1 = NodeId.of("n1");
+  private static final NodeId N2 = NodeId.of("n2");
+
+  /** The first version: it throws at what it does not know, and its node halts. */
+  private static final Codec<Add> FIRST_CODEC =
+      Codec.of(
+          Stock::encode,
+          (ByteBuffer bytes) -> {
+            assertThat(bytes.get()).isEqualTo((byte) 1);
+            return new Add(UTF_8.decode(bytes).toString(), 1);
+          });
+
+  private final LoopbackNetwork network = new LoopbackNetwork();
+  private final Map<NodeId, RaftHost> hosts = new TreeMap<>();
+
+  @TempDir Path root;
+
+  @AfterEach
+  void close() {
+    hosts.values().forEach(RaftHost::close);
+    network.close();
+  }
+
+  /** Ends the process that runs there, if one does. */
+  private GroupBuilder<Add, Long> first(NodeId id) throws RaftException {
+    if (hosts.containsKey(id)) {
+      Objects.requireNonNull(hosts.remove(id)).close();
+    }
+    RaftHost host =
+        RaftHost.builder()
+            .cluster(ClusterId.of("shop"))
+            .node(id)
+            .transport(network.transport("local:" + id.value().substring(1)))
+            .open();
+    hosts.put(id, host);
+    return host.group(GroupId.of("stock"), new Stock())
+        .commands(FIRST_CODEC)
+        .replies(Codec.int64())
+        .directory(root.resolve(id.value()))
+        .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
+        .config(OneNode.config().proposalTimeout(Duration.ofSeconds(10)).build());
+  }
+
+  private RaftNode<Add, Long> second(NodeId id) throws RaftException {
+    GroupBuilder<Add, Long> group = first(id);
+    return group.commands(Stock.CODEC).applicationLevel(Stock.LEVEL).resume();
+  }
+
+  private static ConditionFactory soon() {
+    return await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(10));
+  }
+
+  private static void serves(RaftNode<Add, Long> node) {
+    soon().until(() -> OneNode.outcome(node.read(new Add("", 1))) instanceof Outcome.Committed);
+  }
+
+  /** The replies, one for each command that it took. */
+  private static List<Long> add(RaftNode<Add, Long> node, String item, int count) {
+    return Stock.commandsFor(node, item, count).stream()
+        .map(add -> OneNode.committed(node.propose(add)))
+        .toList();
+  }
+
+  private static void hasAllOf(RaftNode<Add, Long> leader, RaftNode<Add, Long> other) {
+    long applied = leader.status().join().commitIndex();
+    soon().until(() -> other.status().join().lastApplied() >= applied);
+  }
+
+  private static MembershipOutcome raise(RaftNode<Add, Long> leader) {
+    return leader.admin().raiseApplicationLevel(Stock.LEVEL).join();
+  }
+
+  @Test
+  void theNewCommandAndTheNewRuleComeWithTheRaise() throws Exception {
+    RaftNode<Add, Long> leader = first(N1).bootstrap(Membership.of(Member.voter(N1, "local:1")));
+    RaftNode<Add, Long> learner = first(N2).join();
+    serves(leader);
+    assertThat(leader.admin().addLearner(N2, "local:2").join())
+        .isInstanceOf(MembershipOutcome.Done.class);
+
+    RaftNode<Add, Long> upgraded = second(N1);
+    serves(upgraded);
+    assertThat(add(upgraded, "Pear", 3)).containsExactly(1L, 2L, 3L);
+    hasAllOf(upgraded, learner);
+    assertThat(raise(upgraded))
+        .isInstanceOfSatisfying(
+            MembershipOutcome.Refused.class,
+            refused -> assertThat(refused.reason()).isEqualTo(MembershipOutcome.Reason.TOO_OLD));
+
+    learner = second(N2);
+    assertThat(add(upgraded, "pear", 1)).containsExactly(1L);
+    hasAllOf(upgraded, learner);
+    soon().until(() -> raise(upgraded) instanceof MembershipOutcome.Done);
+    soon().until(() -> upgraded.applicationLevel() == 2);
+
+    assertThat(add(upgraded, "PEAR", 5)).containsExactly(6L);
+    hasAllOf(upgraded, learner);
+    RaftNode<Add, Long> replayed = second(N1);
+    serves(replayed);
+    assertThat(OneNode.committed(replayed.read(new Add("Pear", 1)))).isEqualTo(3);
+    assertThat(OneNode.committed(replayed.read(new Add("pear", 1)))).isEqualTo(6);
+  }
+
+  @Test
+  void eachBlockOfThePageIsCodeThatRunsHere() throws IOException {
+    Path here = Path.of("src/test/java/io/bowline/raft");
+    String code =
+        Files.readString(here.resolve("Stock.java"))
+            + Files.readString(here.resolve("EvolvingACodecTest.java"));
+    List<String> blocks =
+        Pattern.compile("```java\n(.*?)```", Pattern.DOTALL)
+            .matcher(Files.readString(Path.of("../docs/concepts/evolving-a-codec.md")))
+            .results()
+            .map(found -> found.group(1))
+            .toList();
+
+    assertThat(blocks)
+        .hasSize(5)
+        .allSatisfy(block -> assertThat(code).containsIgnoringWhitespaces(block));
+  }
+}
