@@ -1,0 +1,161 @@
+package io.bowline.raft.testkit.upgrade;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftListener;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.Snapshottable;
+import io.bowline.raft.StateMachine;
+import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.NodeEnvironment;
+import io.bowline.raft.runtime.SimulatorDoor;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.transport.Transport;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** The same source for both builds: each loads it beside its own library. */
+final class Embedder implements Program {
+  private @Nullable RaftHost host;
+  private @Nullable RaftNode<Long, Long> node;
+  private @Nullable Membership inForce;
+
+  @Override
+  public void listen(NodeId id, NodeEnvironment world, Transport transport) {
+    RaftHost.Builder builder =
+        RaftHost.builder().cluster(Names.CLUSTER).node(id).transport(transport);
+    SimulatorDoor.enter(builder, world);
+    try {
+      host = builder.open();
+    } catch (RaftException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @Override
+  public @Nullable String open(Start start, int voters, int applicationLevel, Witness witness) {
+    Chain chain = new Chain(witness);
+    GroupBuilder<Long, Long> group =
+        Objects.requireNonNull(host)
+            .group(Names.GROUP, chain)
+            .commands(Codec.int64())
+            .replies(Codec.int64())
+            .applicationLevel(applicationLevel)
+            .directory(Names.DIRECTORY)
+            .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
+            .snapshots(SnapshotConfig.defaults().withEveryLogBytes(4 << 10))
+            .listener(
+                new RaftListener() {
+                  @Override
+                  public void membershipChanged(Membership membership) {
+                    inForce = membership;
+                  }
+
+                  @Override
+                  public void halted(String reason) {
+                    witness.halted(reason);
+                  }
+                });
+    try {
+      node =
+          switch (start) {
+            case BOOTSTRAP -> group.bootstrap(first(voters));
+            case JOIN -> group.join();
+            case RESUME -> group.resume();
+          };
+      return null;
+    } catch (RaftException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  private static Membership first(int voters) {
+    return Membership.of(
+        IntStream.range(0, voters)
+            .mapToObj(slot -> Member.voter(Names.id(slot), Names.address(slot)))
+            .toArray(Member[]::new));
+  }
+
+  private RaftNode<Long, Long> node() {
+    return Objects.requireNonNull(node);
+  }
+
+  @Override
+  public boolean leads() {
+    return node().isLeader();
+  }
+
+  @Override
+  public Membership membership() {
+    return Objects.requireNonNull(inForce);
+  }
+
+  @Override
+  public int applicationLevel() {
+    return node().applicationLevel();
+  }
+
+  @Override
+  public void change(MemberChange change, Operator operator) {
+    CompletableFuture<?> unused =
+        node()
+            .admin()
+            .within(Duration.ofSeconds(5))
+            .change(List.of(change))
+            .thenAccept(operator::answered);
+  }
+
+  /** A hash of all commands, in their order, with what apply was told about each. */
+  private static final class Chain implements StateMachine<Long, Long>, Snapshottable {
+    private final Witness witness;
+    private long hash;
+
+    Chain(Witness witness) {
+      this.witness = witness;
+    }
+
+    @Override
+    public void apply(CommittedBatch<Long, Long> batch) {
+      while (batch.next()) {
+        long command = batch.command();
+        hash = Prng.mix(hash + command + batch.timeNanos() + batch.applicationLevel());
+        witness.applied(batch.index(), command, batch.timeNanos(), batch.applicationLevel(), hash);
+        batch.reply(hash);
+      }
+    }
+
+    @Override
+    public Long query(Long query) {
+      return hash;
+    }
+
+    @Override
+    public StateSnapshot snapshot() {
+      long taken = hash;
+      return out -> new DataOutputStream(out).writeLong(taken);
+    }
+
+    @Override
+    public void restore(InputStream state) throws IOException {
+      hash = new DataInputStream(state).readLong();
+    }
+  }
+}

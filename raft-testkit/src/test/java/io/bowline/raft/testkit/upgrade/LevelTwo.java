@@ -1,0 +1,189 @@
+package io.bowline.raft.testkit.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.testkit.campaign.MutantCompiler;
+import io.bowline.raft.testkit.campaign.SeededBug;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * The library as a later version may be: edits to a copy of its sources. Feature level 2 has an
+ * entry type for the commands of sessions, a field in the heartbeat, a section in the snapshot
+ * file, and gives apply its time in whole milliseconds. Each is gated as docs/design/changing.md
+ * says.
+ */
+final class LevelTwo {
+  static final int ENTRY_TYPE = 7;
+  static final String FIELD = "stamp";
+  static final String SECTION = "section of level two";
+
+  /** What it may write once the raise is committed. */
+  enum Novelty {
+    ENTRY,
+    FIELD,
+    SECTION
+  }
+
+  private static final Path ROOT = Path.of("..");
+  private static final String CORE = "raft-core/src/main/java/io/bowline/raft/";
+
+  private static final String NEW_CLASS =
+      """
+      package io.bowline.raft.runtime;
+
+      import io.bowline.raft.core.Effect;
+      import io.bowline.raft.model.*;
+      import java.util.*;
+
+      final class Stamps {
+        static EntryBatch on(EntryBatch batch) {
+          List<EntryBatch> each = new ArrayList<>();
+          for (EntryBatch.Cursor at = batch.cursor(); at.next(); ) {
+            byte[] payload = new byte[at.payload().remaining()];
+            at.payload().get(payload);
+            EntryType type = at.type() == EntryType.SESSION_COMMAND ? EntryType.STAMPED : at.type();
+            EntryId id = new EntryId(at.index(), at.term());
+            each.add(EntryBatch.builder(id, 1, payload.length, at.time()).add(type, payload).build());
+          }
+          return EntryBatch.join(each);
+        }
+
+        static Effect.Send on(Effect.Send send) {
+          return send.message() instanceof Message.Heartbeat b
+              ? new Effect.Send(
+                  send.to(),
+                  new Message.Heartbeat(
+                      b.from(), b.term(), b.replication(), b.round(), b.commit(), b.leaseNanos(), 2),
+                  send.afterWrite())
+              : send;
+        }
+      }
+      """;
+
+  private LevelTwo() {}
+
+  /** Compiles it into that directory; what is {@code early} does not wait for the raise. */
+  static Build build(Path classes, Set<Novelty> early) throws IOException {
+    List<SeededBug.Edit> edits =
+        Stream.of(
+                List.of(
+                    edit("model/Membership", "int FEATURE_LEVEL = 1;", "int FEATURE_LEVEL = 2;")),
+                entryType(early.contains(Novelty.ENTRY) ? 1 : 2),
+                messageField(early.contains(Novelty.FIELD) ? 1 : 2),
+                fileSection(early.contains(Novelty.SECTION) ? 1 : 2),
+                changedApply(),
+                knowsTheLevels())
+            .flatMap(List::stream)
+            .toList();
+    Map<String, String> texts =
+        new SeededBug("level 2 (LevelTwo.java)", "", "", List.of(), edits).apply(ROOT);
+    texts.put(CORE + "runtime/Stamps.java", NEW_CLASS);
+    addWhoHoldsTheConstant(texts);
+    try (MutantCompiler compiler = new MutantCompiler(builtClasses())) {
+      assertThat(compiler.compile(texts, classes)).as("what the compiler says").isEmpty();
+    }
+    return new Build("level 2", classes);
+  }
+
+  private static List<SeededBug.Edit> entryType(int from) {
+    String encoded =
+        "OwnEntries.encode(proposed.proposals(), append.first(), append.replicatedTime());";
+    return List.of(
+        edit(
+            "model/EntryType",
+            "  SESSION_OPEN(5),",
+            "  SESSION_OPEN(5), STAMPED(" + ENTRY_TYPE + "),"),
+        edit("model/EntryCheck", "case SESSION_COMMAND ->", "case SESSION_COMMAND, STAMPED ->"),
+        edit(
+            "runtime/ApplyCursor",
+            "type == EntryType.SESSION_COMMAND",
+            "type == EntryType.SESSION_COMMAND || type == EntryType.STAMPED"),
+        edit(
+            "runtime/EffectRunner",
+            encoded,
+            encoded + " if (levels.feature() >= " + from + ") batch = Stamps.on(batch);"));
+  }
+
+  private static List<SeededBug.Edit> messageField(int from) {
+    String fields =
+        "NodeId from, long term, int replication, long round, long commit, long leaseNanos";
+    return List.of(
+        edit(
+            "model/Message",
+            fields + ")\n      implements Message {",
+            (fields + ", int " + FIELD + ") implements Message {")
+                + ("public Heartbeat(" + fields + ") {")
+                + "this(from, term, replication, round, commit, leaseNanos, 0); }"),
+        edit(
+            "runtime/EffectRunner",
+            "outbox.send(send);",
+            "outbox.send(levels.feature() >= " + from + " ? Stamps.on(send) : send);"));
+  }
+
+  private static List<SeededBug.Edit> fileSection(int from) {
+    String file = "storage/snapshot/SnapshotRecords";
+    String section = "\"" + SECTION + "\".getBytes()";
+    return List.of(
+        edit(
+            file,
+            "byte[] bytes = new byte[META_BYTES + ",
+            ("byte[] section = meta.membership().membership().settings().featureLevel() >= " + from)
+                + (" ? " + section + " : new byte[0];")
+                + "byte[] bytes = new byte[section.length + META_BYTES + "),
+        edit(file, ".put(membership);", ".put(membership).put(section);"),
+        edit(
+            file,
+            "if (in.hasRemaining()) {",
+            "if (!in.equals(ByteBuffer.wrap(level >= "
+                + from
+                + " ? "
+                + section
+                + " : new byte[0]))) {"));
+  }
+
+  private static List<SeededBug.Edit> changedApply() {
+    return List.of(
+        edit(
+            "runtime/ApplyCursor",
+            "return entries.time();",
+            "return entries.time()"
+                + " - (sessions.settings().featureLevel() >= 2 ? entries.time() % 1_000_000 : 0);"));
+  }
+
+  private static List<SeededBug.Edit> knowsTheLevels() {
+    String file = "runtime/EffectRunner";
+    return List.of(
+        edit(file, "final class EffectRunner {", "final class EffectRunner { final Levels levels;"),
+        edit(file, "this.outbox = outbox;", "this.outbox = outbox; this.levels = shared.levels;"));
+  }
+
+  private static SeededBug.Edit edit(String file, String find, String put) {
+    return new SeededBug.Edit(CORE + file + ".java", find, put);
+  }
+
+  /** The compiler has copied its value into them. */
+  private static void addWhoHoldsTheConstant(Map<String, String> texts) throws IOException {
+    try (Stream<Path> all = Files.walk(ROOT.resolve(CORE))) {
+      for (Path file : all.filter(Files::isRegularFile).toList()) {
+        String text = Files.readString(file);
+        if (text.contains("FEATURE_LEVEL")) {
+          texts.putIfAbsent(ROOT.relativize(file).toString().replace('\\', '/'), text);
+        }
+      }
+    }
+  }
+
+  /** Where this test's own classes come from, modules or not. */
+  private static String builtClasses() {
+    String modules = System.getProperty("jdk.module.path");
+    String classes = System.getProperty("java.class.path");
+    return modules == null ? classes : modules + File.pathSeparator + classes;
+  }
+}

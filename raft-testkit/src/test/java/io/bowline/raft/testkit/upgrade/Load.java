@@ -1,0 +1,106 @@
+package io.bowline.raft.testkit.upgrade;
+
+import io.bowline.raft.client.ClientEnvironment;
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.runtime.NodeEnvironment;
+import io.bowline.raft.testkit.cluster.SimulatedEnvironment;
+import io.bowline.raft.testkit.disk.SimulatedDisk;
+import io.bowline.raft.testkit.network.SimulatedNetwork;
+import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.SimulatedClock;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+
+/** A client that writes all the time, and none of whose calls may fail. */
+final class Load {
+  private static final long MEAN_PAUSE_NANOS = 40_000_000;
+
+  private final Simulation simulation;
+  private final int slot;
+  private final Prng random;
+  private final RaftClient<Long, Long> client;
+  private final Map<Long, Long> acknowledged = new TreeMap<>();
+  private long asked;
+  private boolean ended;
+
+  Load(Simulation simulation, SimulatedNetwork network, int slot) {
+    this.simulation = simulation;
+    this.slot = slot;
+    this.random = simulation.random("client");
+    Life life = new Life(slot, 1);
+    SimulatedClock clock = new SimulatedClock(0, 0);
+    NodeEnvironment world =
+        new SimulatedEnvironment(
+            simulation, life, clock, SimulatedDisk.alone(random).mount(), random, 0, 0);
+    this.client =
+        RaftClient.builder()
+            .group(Names.GROUP)
+            .commands(Codec.int64())
+            .replies(Codec.int64())
+            .addresses(IntStream.range(0, Machine.VOTERS).mapToObj(Names::address).toList())
+            .transport(network.clientTransport(life))
+            .environment(new Surroundings(world, random.split("jitter")))
+            .timeout(Duration.ofSeconds(30))
+            .open();
+  }
+
+  /** Goes on until {@link #end}. */
+  void write() {
+    if (ended) {
+      return;
+    }
+    long command = ++asked;
+    CompletableFuture<?> unused =
+        client.submit(command).thenAccept(outcome -> answered(command, outcome));
+    simulation.world(
+        simulation.now() + random.exponential(MEAN_PAUSE_NANOS), slot, "writes", this::write);
+  }
+
+  private void answered(long command, Outcome<Long> outcome) {
+    if (!(outcome instanceof Outcome.Committed<Long> committed)) {
+      throw simulation.failure("NO_CALL_FAILS", "command " + command + " ends " + outcome);
+    }
+    acknowledged.put(committed.index(), command);
+  }
+
+  void end() {
+    ended = true;
+  }
+
+  boolean isAllAnswered() {
+    return acknowledged.size() == asked;
+  }
+
+  /** The commands by their indexes. */
+  Map<Long, Long> acknowledged() {
+    return acknowledged;
+  }
+
+  private record Surroundings(NodeEnvironment world, RandomGenerator random)
+      implements ClientEnvironment {
+    @Override
+    public long nanoTime() {
+      return world.nanoTime();
+    }
+
+    @Override
+    public Runnable schedule(long deadlineNanos, Runnable task) {
+      return world.schedule(deadlineNanos, () -> executor().execute(task));
+    }
+
+    @Override
+    public Executor executor() {
+      return world.executor(NodeEnvironment.Stage.CALLBACK);
+    }
+  }
+}

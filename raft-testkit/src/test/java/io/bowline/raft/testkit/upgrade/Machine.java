@@ -1,0 +1,164 @@
+package io.bowline.raft.testkit.upgrade;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.testkit.cluster.SimulatedEnvironment;
+import io.bowline.raft.testkit.disk.DiskTiming;
+import io.bowline.raft.testkit.disk.ProcessDisk;
+import io.bowline.raft.testkit.disk.SimulatedDisk;
+import io.bowline.raft.testkit.disk.SimulatedFile;
+import io.bowline.raft.testkit.network.SimulatedNetwork;
+import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.SimulatedClock;
+import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.transport.Transport;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A disk and a clock, on which one release after the other is installed. */
+final class Machine implements Program.Witness {
+  static final int VOTERS = 3;
+
+  /** A build of the library, and the level of the application that embeds it. */
+  record Release(ClassLoader build, int applicationLevel) {}
+
+  private record Running(Life life, ProcessDisk disk, Program program) {}
+
+  private final Simulation simulation;
+  private final SimulatedNetwork network;
+  private final Applied applied;
+  private final int slot;
+  private final Prng random;
+  private final SimulatedDisk disk;
+  private final SimulatedClock clock;
+
+  private Release release;
+  private @Nullable Running running;
+  private @Nullable String endedBecause;
+  private int lives;
+  private long lastCommand;
+
+  Machine(
+      Simulation simulation, SimulatedNetwork network, Applied applied, int slot, Release first) {
+    this.simulation = simulation;
+    this.network = network;
+    this.applied = applied;
+    this.slot = slot;
+    this.release = first;
+    this.random = simulation.random("node " + slot);
+    DiskTiming timing = new DiskTiming(random.split("timing"), 1_000_000);
+    this.disk = new SimulatedDisk(random.split("disk"), timing.forces(simulation, slot));
+    this.clock = new SimulatedClock(random.nextLong(1L << 50), random.nextLong(-200, 201));
+    network.listen(Names.address(slot), slot);
+  }
+
+  int slot() {
+    return slot;
+  }
+
+  NodeId id() {
+    return Names.id(slot);
+  }
+
+  boolean runs(Release one) {
+    return release.equals(one);
+  }
+
+  /** For its next start. */
+  void install(Release next) {
+    release = next;
+  }
+
+  void start() {
+    network.resetToTheDead(); // the hello of its last life says nothing any more
+    Life life = new Life(slot, ++lives);
+    ProcessDisk mounted = disk.mount();
+    Transport transport = network.transport(life, Names.address(slot));
+    // as the real transport does with entries that it cannot read
+    Bridge bridge =
+        new Bridge((call, why) -> transport.reset((GroupId) call.get(0), (Peer) call.get(1), why));
+    Program program = bridge.as(Program.class, Build.make(release.build(), Embedder.class));
+    running = new Running(life, mounted, program);
+    endedBecause = null;
+    lastCommand = 0;
+    Prng own = random.split("life " + lives);
+    program.listen(
+        id(),
+        new SimulatedEnvironment(simulation, life, clock, mounted, own, 100_000, 0),
+        transport);
+    Program.Start first = slot < VOTERS ? Program.Start.BOOTSTRAP : Program.Start.JOIN;
+    endedBecause =
+        program.open(
+            lives == 1 ? first : Program.Start.RESUME, VOTERS, release.applicationLevel(), this);
+    if (endedBecause != null) {
+      kill();
+    }
+  }
+
+  /** The process dies, and now and then the power fails. */
+  void kill() {
+    Running mine = running;
+    if (mine != null) {
+      running = null;
+      mine.life().end();
+      mine.disk().die();
+      network.crashed(mine.life());
+      if (random.chance(0.3)) {
+        disk.powerCut(random.nextDouble());
+      } else {
+        disk.processCrash();
+      }
+    }
+  }
+
+  @Override
+  public void applied(long index, long command, long timeNanos, int applicationLevel, long state) {
+    lastCommand = index;
+    applied.by(id(), index, new Applied.Effect(command, timeNanos, applicationLevel, state));
+  }
+
+  @Override
+  public void halted(String reason) {
+    endedBecause = reason;
+    simulation.world(simulation.now(), slot, "ends, halted", this::kill);
+  }
+
+  boolean isUp() {
+    return running != null;
+  }
+
+  Program program() {
+    return Objects.requireNonNull(running, () -> id() + " is down: " + endedBecause).program();
+  }
+
+  /** Why its last start was refused or its node halted; null if neither happened. */
+  @Nullable String endedBecause() {
+    return endedBecause;
+  }
+
+  /** The index of the last command that it has applied in this life. */
+  long lastCommand() {
+    return lastCommand;
+  }
+
+  /** Whether the first page of one of its snapshots has these words. */
+  boolean hasInASnapshot(String words) {
+    Path directory = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
+    for (String name : disk.list(directory)) {
+      byte[] page = new byte[SimulatedFile.PAGE];
+      Objects.requireNonNull(disk.named(directory.resolve(name))).read(ByteBuffer.wrap(page), 0);
+      if (name.endsWith(".snapshot")
+          && new String(page, StandardCharsets.ISO_8859_1).contains(words)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

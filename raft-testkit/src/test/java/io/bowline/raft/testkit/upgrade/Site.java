@@ -1,0 +1,175 @@
+package io.bowline.raft.testkit.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.MembershipOutcome.Reason;
+import io.bowline.raft.testkit.network.NetworkSettings;
+import io.bowline.raft.testkit.network.SimulatedNetwork;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.upgrade.Machine.Release;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/** Five machines, a client, and what an operator can do to them. */
+final class Site {
+  private static final int MACHINES = 5;
+  private static final long PATIENCE_NANOS = 30_000_000_000L;
+  private static final Set<Reason> PASSING =
+      Set.of(Reason.NOT_LEADER, Reason.NOT_READY, Reason.RUNNING, Reason.NO_QUORUM);
+
+  final Simulation simulation;
+  final Prng random;
+  final Applied applied;
+  final Novelties novelties;
+  final Load load;
+  final List<Machine> machines = new ArrayList<>();
+
+  /** Voters and learners. */
+  final List<Machine> members = new ArrayList<>();
+
+  private final SimulatedNetwork network;
+
+  Site(long seed, Release first) {
+    simulation = new Simulation(seed);
+    random = simulation.random("operator");
+    NetworkSettings paths =
+        new NetworkSettings(
+            random.nextBoolean(), 250_000, random.nextLong(250_000, 5_000_000), 16 << 20);
+    network = new SimulatedNetwork(simulation, paths, MACHINES + 1);
+    applied = new Applied(simulation);
+    novelties = new Novelties(simulation);
+    network.observe(novelties);
+    for (int slot = 0; slot < MACHINES; slot++) {
+      machines.add(new Machine(simulation, network, applied, slot, first));
+    }
+    load = new Load(simulation, network, MACHINES);
+  }
+
+  // ---- time
+
+  void run(long millis) {
+    simulation.run(Duration.ofMillis(millis));
+    machines.forEach(novelties::lookAt);
+  }
+
+  void await(String what, BooleanSupplier condition) {
+    long deadline = simulation.now() + PATIENCE_NANOS;
+    while (!condition.getAsBoolean()) {
+      if (simulation.now() > deadline) {
+        List<String> ends = machines.stream().map(m -> m.id() + ": " + m.endedBecause()).toList();
+        throw simulation.failure("GOES_ON", "waited in vain until " + what + "; ended " + ends);
+      }
+      run(20);
+    }
+  }
+
+  /** Until every member has applied something that is written from now on. */
+  void settle() {
+    long before = applied.last();
+    await("all members apply", () -> members.stream().allMatch(m -> m.lastCommand() > before));
+    members.forEach(member -> assertThat(member.endedBecause()).isNull());
+  }
+
+  // ---- machines
+
+  Machine leader() {
+    await("one leads", () -> leaders().size() == 1);
+    return leaders().get(0);
+  }
+
+  private List<Machine> leaders() {
+    return members.stream().filter(m -> m.isUp() && m.program().leads()).toList();
+  }
+
+  List<Machine> membersInAnyOrder() {
+    List<Machine> order = new ArrayList<>(members);
+    Collections.shuffle(order, new Random(random.nextLong()));
+    return order;
+  }
+
+  Machine anyMemberBut(Machine spared) {
+    return membersInAnyOrder().stream().filter(m -> m != spared).findFirst().orElseThrow();
+  }
+
+  /** Restarts it with that release; at times another member crashes while it is down. */
+  void roll(Machine machine, Release release) {
+    machine.kill();
+    machine.install(release);
+    run(random.nextLong(1_500));
+    if (random.chance(0.3)) {
+      Machine unlucky = anyMemberBut(machine);
+      unlucky.kill();
+      run(random.nextLong(500));
+      unlucky.start();
+    }
+    machine.start();
+    settle();
+  }
+
+  /** What the one sends to the other waits, or goes on; their connections stand. */
+  void hold(Machine from, Machine to, boolean held) {
+    network.delay(from.slot(), to.slot(), held);
+  }
+
+  void holdAllOf(Machine from, boolean held) {
+    members.forEach(to -> hold(from, to, held));
+  }
+
+  // ---- wishes
+
+  /** The list gets the answer. */
+  List<MembershipOutcome> ask(Machine at, MemberChange change) {
+    List<MembershipOutcome> answer = new ArrayList<>();
+    at.program().change(change, answer::add);
+    return answer;
+  }
+
+  MembershipOutcome answer(List<MembershipOutcome> asked) {
+    await("a wish is answered", () -> !asked.isEmpty());
+    return asked.get(0);
+  }
+
+  /** Asks whoever leads, again as long as the refusal is one that passes. */
+  private MembershipOutcome wish(MemberChange change) {
+    MembershipOutcome outcome = answer(ask(leader(), change));
+    for (int tries = 0; tries < 100 && passes(outcome); tries++) {
+      run(100);
+      outcome = answer(ask(leader(), change));
+    }
+    return outcome;
+  }
+
+  private static boolean passes(MembershipOutcome outcome) {
+    return outcome instanceof MembershipOutcome.Refused refused
+        && PASSING.contains(refused.reason());
+  }
+
+  long done(MemberChange change) {
+    return indexOf(wish(change));
+  }
+
+  static long indexOf(MembershipOutcome outcome) {
+    assertThat(outcome).isInstanceOf(MembershipOutcome.Done.class);
+    return ((MembershipOutcome.Done) outcome).index();
+  }
+
+  /** The refusal names one of those that cannot. */
+  void tooOld(MemberChange change, List<Machine> old) {
+    assertThat(wish(change))
+        .isInstanceOfSatisfying(
+            MembershipOutcome.Refused.class,
+            refused -> {
+              assertThat(refused.reason()).as(refused.message()).isEqualTo(Reason.TOO_OLD);
+              assertThat(refused.message())
+                  .containsAnyOf(old.stream().map(m -> m.id().value()).toArray(String[]::new));
+            });
+  }
+}
