@@ -31,6 +31,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator's recovery keeps what it says, refuses what it must, and survives each crash. */
 class RecoveryTest {
@@ -146,6 +147,46 @@ class RecoveryTest {
 
     isRefused(ALL, Reason.DAMAGED, "--give-up 6-9");
     recovers(wish(false, "6-9", 0), 6, 5);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 2, 6, 8})
+  void whateverRotsOrIsLostTheNamedRangeLeadsToADirectoryThatOpens(long snapshot)
+      throws IOException {
+    if (snapshot > 0) {
+      survivor.hasSnapshot(snapshot);
+    }
+    for (int number = 1; number <= 3; number++) {
+      Path file = segment(number);
+      byte[] whole = disk.content(file);
+      int footer = 512 + (128 + 3 * 12_040 + 511) / 512 * 512;
+      for (int at : new int[] {20, 512 + 20, 512 + 128 + 10, IN_A_PAYLOAD, 30_000, footer + 20}) {
+        byte[] bytes = whole.clone();
+        bytes[at] ^= 1;
+        CrashDisk rotten = disk.copy();
+        rotten.spoil(file, bytes);
+        goesOn(rotten, Math.max(snapshot, number == 3 ? 3 : 0));
+      }
+      CrashDisk lost = disk.copy();
+      lost.lose(file);
+      goesOn(lost, snapshot);
+    }
+  }
+
+  private void goesOn(CrashDisk on, long keptAtLeast) throws IOException {
+    RecoveryWish wish = ALL;
+    try {
+      Recovery.plan(on, DIRECTORY, ALL);
+    } catch (DirectoryRefusedException e) {
+      wish = wish(false, String.valueOf(e.getMessage()).replaceAll(".*--give-up ", ""), 0);
+    }
+    RecoveryWish.Range givenUp = wish.givenUp();
+    long first = givenUp == null ? 10 : givenUp.first();
+
+    survivor.recover(on, wish);
+
+    assertThat(first).isGreaterThan(keptAtLeast);
+    survivor.isRecovered(on.afterPowerCut(false), new EntryId(first, 5));
   }
 
   @Test

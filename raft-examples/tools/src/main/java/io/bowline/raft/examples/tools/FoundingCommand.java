@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description = {
       "Reads whose a directory is and how far its founding is, and changes nothing. Stop the node",
-      "first. Exit code: 0 the founding is not complete, 3 it is complete or the directory is",
+      "first. Exit code: 0 the founding is not complete, 3 it is or was, or the directory is",
       "fenced, so that it may have acknowledged writes, 2 it cannot be read, which counts as 3."
     })
 final class FoundingCommand implements Callable<Integer> {
@@ -40,7 +40,7 @@ final class FoundingCommand implements Callable<Integer> {
       return NOT_READ;
     }
     print(identity);
-    return identity.founding().isComplete() || identity.fenced()
+    return identity.founding().mayHaveLog() || identity.fenced()
         ? MAY_HAVE_ACKNOWLEDGED
         : NOT_COMPLETE;
   }

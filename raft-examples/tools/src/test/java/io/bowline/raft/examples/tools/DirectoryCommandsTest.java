@@ -78,6 +78,8 @@ class DirectoryCommandsTest {
             "founding     " + running.identity().founding().id(),
             "last         4@3");
 
+    assertThat(tools("founding").exit()).as("it may have acknowledged writes").isEqualTo(3);
+
     Files.write(temp.resolve("identity"), new byte[10]);
     ends("renew", 2, "magic number");
   }
