@@ -11,19 +11,27 @@ final class Complaints {
   /** Strangers come under any number of names: more of them are forgotten, oldest first. */
   static final int MOST = 4 * Membership.MAX_MEMBERS;
 
-  private final Map<NodeId, String> last = new LinkedHashMap<>();
+  /** Where both sides refuse, their two reasons come in turn. */
+  private record LastTwo(String newest, @Nullable String other) {}
 
-  /** Keeps it; whether it is another one than before. */
+  private final Map<NodeId, LastTwo> last = new LinkedHashMap<>();
+
+  /** Keeps it; whether it is none of the last two. */
   synchronized boolean isNews(NodeId peer, String what) {
-    String before = last.put(peer, what);
+    LastTwo before = last.get(peer);
+    if (before != null && what.equals(before.newest())) {
+      return false;
+    }
+    last.put(peer, new LastTwo(what, before == null ? null : before.newest()));
     if (last.size() > MOST) {
       last.remove(last.keySet().iterator().next());
     }
-    return !what.equals(before);
+    return before == null || !what.equals(before.other());
   }
 
   synchronized @Nullable String of(NodeId peer) {
-    return last.get(peer);
+    LastTwo known = last.get(peer);
+    return known == null ? null : known.newest();
   }
 
   /** Messages pass. */
