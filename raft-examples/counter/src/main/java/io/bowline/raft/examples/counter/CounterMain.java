@@ -34,7 +34,7 @@ final class CounterMain extends ClientCommands {
       var group = host.group(GROUP, counters).directory(data);
       group.commands(Counters.COMMANDS).replies(Counters.COUNTS);
       var node = start.open(group, membership());
-      NodeReports.serve(node, counters, child);
+      NodeReports.serve(host, node, counters, child);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.bowline.raft.examples.counter;
 
 import io.bowline.raft.NodeStatus;
+import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotStatus;
 import io.bowline.raft.examples.lab.ParentLink;
@@ -15,7 +16,7 @@ final class NodeReports {
   private NodeReports() {}
 
   /** As a child: until the parent goes. Otherwise: until a signal ends the process. */
-  static void serve(RaftNode<?, ?> node, Counters counters, boolean child)
+  static void serve(RaftHost host, RaftNode<?, ?> node, Counters counters, boolean child)
       throws IOException, InterruptedException {
     if (child) {
       AdminConsole console = new AdminConsole(node, System.err::println);
@@ -28,17 +29,13 @@ final class NodeReports {
               });
       return;
     }
-    CountDownLatch stopped = new CountDownLatch(1);
-    Thread main = Thread.currentThread();
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> closeWith(main, stopped), "stop"));
+    Runtime.getRuntime().addShutdownHook(new Thread(host::close, "stop"));
     System.out.println("serving " + node.group() + "; type help, or stop it with Ctrl-C");
-    Thread typed = new Thread(() -> listen(new AdminConsole(node, System.out::println)), "console");
-    typed.setDaemon(true);
-    typed.start();
-    stopped.await();
+    listen(new AdminConsole(node, System.out::println));
+    new CountDownLatch(1).await(); // it needs no terminal to serve
   }
 
-  /** Reads on while a wish runs, which may be cancelled. The node needs no terminal to serve. */
+  /** Reads on while a wish runs, which may be cancelled. */
   private static void listen(AdminConsole console) {
     Scanner lines = new Scanner(System.in, StandardCharsets.UTF_8);
     while (lines.hasNextLine()) {
@@ -46,16 +43,6 @@ final class NodeReports {
       if (!line.isBlank()) {
         var unused = console.answer(line).thenAccept(System.out::println);
       }
-    }
-  }
-
-  /** Lets the main thread close the node, and the JVM end only then. */
-  private static void closeWith(Thread main, CountDownLatch stopped) {
-    stopped.countDown();
-    try {
-      main.join(10_000);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 
