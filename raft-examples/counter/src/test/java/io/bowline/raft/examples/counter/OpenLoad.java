@@ -1,0 +1,154 @@
+package io.bowline.raft.examples.counter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.examples.counter.Counters.Command;
+import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.model.Outcome;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sixteen clients add one to a counter each, in commands of 32 bytes, at a rate that does not care
+ * for answers. Each reply is a count, so a client must be told each number exactly once.
+ */
+final class OpenLoad implements AutoCloseable {
+  private static final int CLIENTS = 16;
+  private static final long TICK_NANOS = 1_000_000;
+
+  /** As many as a session keeps replies: two seconds of a client's share of 30,000 a second. */
+  private static final int IN_FLIGHT = 4_096;
+
+  private final Bursts transport = new Bursts(ClientCommands.TRANSPORT);
+  private final List<Caller> callers = new ArrayList<>();
+  private final Thread pace = new Thread(this::pace, "open load");
+  private final LongAdder acknowledged = new LongAdder();
+  private final LongAdder failed = new LongAdder();
+  private final AtomicLong lastAckNanos = new AtomicLong(System.nanoTime());
+  private final AtomicLong longestNanos = new AtomicLong();
+  private volatile String lastFailure = "none";
+  private volatile int perSecond;
+  private volatile boolean stopped;
+
+  OpenLoad(List<String> addresses) {
+    for (int i = 0; i < CLIENTS; i++) {
+      callers.add(new Caller("client-%017d".formatted(i), addresses));
+    }
+    pace.start();
+  }
+
+  void rate(int value) {
+    perSecond = value;
+  }
+
+  /** In each tick one client sends all that has become due, in one message. */
+  private void pace() {
+    long before = System.nanoTime();
+    double due = 0;
+    for (int turn = 0; !stopped; turn++) {
+      LockSupport.parkNanos(TICK_NANOS);
+      long now = System.nanoTime();
+      due += (now - before) * 1e-9 * perSecond;
+      before = now;
+      callers.get(turn % CLIENTS).send((int) due);
+      due %= 1;
+    }
+  }
+
+  /** The longest time without an acknowledgement since this was asked last. */
+  Duration takeGap() {
+    long open = System.nanoTime() - lastAckNanos.get();
+    return Duration.ofNanos(Math.max(longestNanos.getAndSet(0), open));
+  }
+
+  long acknowledged() {
+    return acknowledged.sum();
+  }
+
+  long failed() {
+    return failed.sum();
+  }
+
+  /** Sends no more; each call was committed, and each counter holds what its client sent. */
+  void endAndCheck() throws InterruptedException {
+    stopped = true;
+    pace.join();
+    long sent = callers.stream().mapToLong(caller -> caller.sent).sum();
+    await().atMost(Duration.ofSeconds(20)).until(() -> acknowledged() + failed() == sent);
+    assertThat(failed()).as("calls that failed; the last: %s", lastFailure).isZero();
+    for (Caller caller : callers) {
+      caller.check();
+    }
+  }
+
+  @Override
+  public void close() {
+    stopped = true;
+    callers.forEach(caller -> caller.client.close());
+  }
+
+  private final class Caller {
+    private final Command add;
+    private final RaftClient<Command, List<Count>> client;
+    private final BitSet told = new BitSet();
+    private int sent;
+
+    Caller(String name, List<String> addresses) {
+      add = new Command(name, 1);
+      client =
+          RaftClient.builder()
+              .group(ClientCommands.GROUP)
+              .commands(Counters.COMMANDS)
+              .replies(Counters.COUNTS)
+              .addresses(addresses)
+              .transport(transport)
+              .callbackExecutor(Runnable::run)
+              .timeout(Duration.ofSeconds(10))
+              .maxInFlight(IN_FLIGHT)
+              .open();
+    }
+
+    void send(int count) {
+      sent += count;
+      transport.together(
+          () -> {
+            for (int i = 0; i < count; i++) {
+              var unused = client.submit(add).whenComplete(this::ended);
+            }
+          });
+    }
+
+    private void ended(@Nullable Outcome<List<Count>> outcome, @Nullable Throwable thrown) {
+      if (outcome instanceof Outcome.Committed<List<Count>> done) {
+        long now = System.nanoTime();
+        longestNanos.accumulateAndGet(
+            now - lastAckNanos.getAndAccumulate(now, Math::max), Math::max);
+        synchronized (told) {
+          told.set(Math.toIntExact(done.reply().get(0).value()));
+        }
+        acknowledged.increment();
+      } else {
+        lastFailure = String.valueOf(thrown == null ? outcome : thrown);
+        failed.increment();
+      }
+    }
+
+    void check() throws InterruptedException {
+      synchronized (told) {
+        assertThat(told.nextClearBit(1) - 1).as("counts told to %s", add.name()).isEqualTo(sent);
+      }
+      assertThat(client.queryAndWait(new Command(add.name(), 0)))
+          .isInstanceOfSatisfying(
+              Outcome.Committed.class,
+              done -> assertThat(done.reply()).isEqualTo(List.of(new Count(add.name(), sent))));
+    }
+  }
+}

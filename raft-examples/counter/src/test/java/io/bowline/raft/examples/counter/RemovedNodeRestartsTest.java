@@ -1,0 +1,56 @@
+package io.bowline.raft.examples.counter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.examples.lab.Report;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A supervisor that nobody has told starts a removed node again and again, as a founder. */
+@Tag("long")
+@Timeout(value = 30, unit = TimeUnit.MINUTES)
+class RemovedNodeRestartsTest {
+  private static final int STARTS = BadTimes.rounds(15);
+  private static final List<String> FLAGS =
+      List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-Dbowline.log=INFO");
+
+  @Test
+  void itStaysOutSaysWhyAndDisturbsNobody() throws IOException {
+    try (ChangingCluster cluster = new ChangingCluster("removed-restarts", FLAGS)) {
+      int leader = cluster.leader();
+      int removed = (leader + 1) % ChangingCluster.FOUNDERS;
+      int other = (leader + 2) % ChangingCluster.FOUNDERS;
+      cluster.nodes.process(removed).kill(); // it does not hear of it
+      cluster.wish("remove " + cluster.nodes.name(removed));
+      Report before = cluster.report(leader);
+      String index = before.text("members");
+      int linesBefore = log(cluster, leader).size() + log(cluster, other).size();
+
+      for (int start = 0; start < STARTS; start++) {
+        cluster.start(removed);
+        await()
+            .atMost(ChangingCluster.PATIENCE)
+            .until(() -> cluster.report(removed).text("removed").equals(index));
+        cluster.nodes.process(removed).kill();
+      }
+
+      assertThat(cluster.report(leader)).as("role, term, members, commit").isEqualTo(before);
+      assertThat(log(cluster, removed))
+          .filteredOn(line -> line.contains("was removed from group counters at index " + index))
+          .hasSize(STARTS);
+      assertThat(log(cluster, leader).size() + log(cluster, other).size() - linesBefore)
+          .as("lines that both peers have logged")
+          .isLessThan(STARTS);
+    }
+  }
+
+  private static List<String> log(ChangingCluster cluster, int node) throws IOException {
+    return Files.readAllLines(cluster.nodes.log(node));
+  }
+}
