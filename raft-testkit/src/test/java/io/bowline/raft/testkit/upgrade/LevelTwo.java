@@ -141,11 +141,9 @@ final class LevelTwo {
         edit(
             file,
             "if (in.hasRemaining()) {",
-            "if (!in.equals(ByteBuffer.wrap(level >= "
-                + from
-                + " ? "
+            "if ((level >= 2 || in.hasRemaining()) && !in.equals(ByteBuffer.wrap("
                 + section
-                + " : new byte[0]))) {"));
+                + "))) {"));
   }
 
   private static List<SeededBug.Edit> changedApply() {

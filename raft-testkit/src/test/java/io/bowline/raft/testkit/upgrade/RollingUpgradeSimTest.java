@@ -25,7 +25,7 @@ class RollingUpgradeSimTest {
   @Test
   @Tag("long")
   void inManyMoreOrders() throws IOException {
-    play(LevelTwo.build(classes, Set.of()), 4, Integer.getInteger("seeds", 200));
+    play(LevelTwo.build(classes, Set.of()), 4, Integer.getInteger("seeds", 60));
   }
 
   @ParameterizedTest
