@@ -122,6 +122,11 @@ final class Candidate implements Role {
   }
 
   @Override
+  public long campaignsAt() {
+    return deadline;
+  }
+
+  @Override
   public long wakeAtNanos() {
     return Math.min(deadline, askAgainAt);
   }

@@ -22,6 +22,9 @@ final class Follower implements Role {
   private long leaderHeardAt;
   private long waitsSince;
 
+  /** When it would have campaigned in the term before. */
+  private long notAfter = NEVER;
+
   /** Its term or vote is not durable yet: until then it does not lose patience. */
   private boolean ballotWaits;
 
@@ -35,6 +38,24 @@ final class Follower implements Role {
     this.waitsSince = state.now();
     this.ballotWaits = !state.ballotIsDurable();
     this.leaderHeardAt = state.now();
+  }
+
+  /**
+   * §5.2: only a leader's word, or a vote that it gives, puts its election off; a new term does
+   * not.
+   *
+   * <p>Without the rule, and without pre-votes: a node whose log is short and whose timeout is the
+   * shortest asks in term after term. Nobody votes for it, and nobody else ever asks.
+   */
+  static Follower waitingOn(CoreState state, Role before) {
+    Follower next = new Follower(state, null);
+    next.notAfter = before.campaignsAt();
+    return next;
+  }
+
+  @Override
+  public long campaignsAt() {
+    return deadline();
   }
 
   @Override
@@ -57,6 +78,7 @@ final class Follower implements Role {
   /** A message of the term's one leader. */
   void hear(Peer from) {
     leader = from;
+    notAfter = NEVER;
     leaderHeardAt = state.now();
     waitsSince = state.now();
     state.tell(name(), leader());
@@ -223,6 +245,7 @@ final class Follower implements Role {
 
   /** It gave its vote: it waits a whole timeout for what comes of it (§5.2). */
   void voted() {
+    notAfter = NEVER;
     waitsSince = state.now();
     ballotWaits = !state.ballotIsDurable();
   }
@@ -244,7 +267,9 @@ final class Follower implements Role {
 
   /** §5.2; a node that is the only member has nobody to wait for. */
   private long deadline() {
-    return isAlone() && mayCampaign() ? waitsSince : waitsSince + electionTimeout;
+    return isAlone() && mayCampaign()
+        ? waitsSince
+        : Math.min(notAfter, waitsSince + electionTimeout);
   }
 
   @Override

@@ -30,6 +30,9 @@ final class Leader implements Role {
   private long round;
   private long nextBeatAt;
 
+  /** When those who wait for a change of the members were last looked after. */
+  private long timePassedAt;
+
   /** What is proposed and not committed. */
   private final Backlog uncommitted = new Backlog();
 
@@ -38,6 +41,7 @@ final class Leader implements Role {
     this.replicator = new Replicator(state);
     this.reads = new ReadQueue(state);
     this.electedAt = state.now();
+    this.timePassedAt = state.now();
     this.timeAtElection = state.replicatedTime();
     this.firstOwnIndex = state.log.lastIndex() + 1;
     this.changes = new MembershipChanges(state, replicator, firstOwnIndex);
@@ -228,6 +232,17 @@ final class Leader implements Role {
     }
     replicator.alive(peer);
     goOnChanging();
+    if (state.now() - timePassedAt
+        > state.config
+            .heartbeatNanos()) { // rounds for reads put off the heartbeat that is due, for as long
+      // as reads come
+      timePassed();
+    }
+  }
+
+  private void timePassed() {
+    timePassedAt = state.now();
+    changes.timePassed();
   }
 
   /**
@@ -246,7 +261,9 @@ final class Leader implements Role {
   }
 
   private void beatForReads() {
-    if (reads.wantsRound()) {
+    if (state.members.selfDecidesAlone()) {
+      reads.needNoRound();
+    } else if (reads.wantsRound()) {
       beat();
     }
   }
@@ -278,7 +295,7 @@ final class Leader implements Role {
       beat();
       replicator.sendToAll();
       goOnChanging();
-      changes.timePassed();
+      timePassed();
     }
     return this;
   }

@@ -330,7 +330,8 @@ public final class RaftCore {
     if (leader != null) {
       state.current().leads(leader);
     }
-    become(new Follower(state, leader));
+    boolean waitsOn = leader == null && !state.config.preVote();
+    become(waitsOn ? Follower.waitingOn(state, role) : new Follower(state, leader));
   }
 
   /** The role that an input has led to, mostly the same; a new one may end as soon as it begins. */

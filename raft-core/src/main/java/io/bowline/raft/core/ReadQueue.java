@@ -55,6 +55,15 @@ final class ReadQueue {
     }
   }
 
+  /** The only voter is its own quorum: a round would cost its learners a message for each read. */
+  void needNoRound() {
+    confirmed(newestRound);
+    for (Input.Read read = unasked.poll(); read != null; read = unasked.poll()) {
+      count -= read.count();
+      state.readsReady(read.ticket(), state.commitIndex());
+    }
+  }
+
   void refuseAll() {
     asked.forEach(read -> state.refuse(read.ticket(), new Refusal.NotLeader()));
     unasked.forEach(read -> state.refuse(read.ticket(), new Refusal.NotLeader()));

@@ -64,4 +64,9 @@ sealed interface Role permits Follower, Candidate, Leader {
 
   /** Last thing in its life: a client that waits for it is told. */
   default void end() {}
+
+  /** When it asks for votes next, if nobody speaks. */
+  default long campaignsAt() {
+    return NEVER;
+  }
 }

@@ -151,7 +151,8 @@ final class Greeter {
   private void greet(Talk talk, long number) {
     talk.number = number;
     talk.saidComplete = founder.isComplete();
-    say(talk, new GroupWord.Hello(group, number, founder.state(), names(talk.theirs)));
+    talk.saidNamed = names(talk.theirs);
+    say(talk, new GroupWord.Hello(group, number, founder.state(), talk.saidNamed));
   }
 
   // ---- what the transport tells
@@ -215,7 +216,7 @@ final class Greeter {
     if (dismisses(talk)) {
       return;
     }
-    String stale = stale(talk, theirs);
+    String stale = talk.stale(memory, theirs);
     if (stale != null) {
       refuse(talk, stale);
       return;
@@ -263,7 +264,7 @@ final class Greeter {
   private void answer(Talk talk, GroupWord.Answer answer) {
     DirectoryState theirs = answer.self();
     talk.theirs = theirs;
-    String stale = stale(talk, theirs);
+    String stale = talk.stale(memory, theirs);
     boolean isOurs = !theirs.founding().excludes(founder.state().founding());
     meet(talk, stale == null && founder.isComplete() && isOurs && !talk.link.isForEntries());
     if (stale != null) {
@@ -280,7 +281,8 @@ final class Greeter {
       return;
     }
     if (!founder.passes(theirs)) {
-      if (isCompleteByNow(theirs)) {
+      // the first hello on a link is said to nobody in particular (identity 16)
+      if (isCompleteByNow(theirs) || (names(theirs) && !talk.saidNamed)) {
         greet(talk, founder.nextNumber());
       }
       return;
@@ -349,13 +351,6 @@ final class Greeter {
             listener.connected(peer);
           }
         });
-  }
-
-  /** A start that cannot follow the one that is remembered is a copy's (identity 12). */
-  private @Nullable String stale(Talk talk, DirectoryState theirs) {
-    return memory.isStale(theirs.incarnation(), theirs.start())
-        ? Copies.theirs(talk.link.peer(), theirs, memory.of(theirs.incarnation()))
-        : null;
   }
 
   /** Whether this node's own file holds the start that they remember of it. */

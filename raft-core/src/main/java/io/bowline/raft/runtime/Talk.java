@@ -15,6 +15,9 @@ final class Talk {
   /** Whether that hello, or the answer to it, said that this node is complete. */
   boolean saidComplete;
 
+  /** Whether that hello said that the membership in force names the other side. */
+  boolean saidNamed;
+
   /** What the other side says of itself. */
   @Nullable DirectoryState theirs;
 
@@ -26,5 +29,12 @@ final class Talk {
 
   Talk(GroupLink link) {
     this.link = link;
+  }
+
+  /** A start that cannot follow the one that is remembered is a copy's (identity 12). */
+  @Nullable String stale(StartMemory memory, DirectoryState theirs) {
+    return memory.isStale(theirs.incarnation(), theirs.start())
+        ? Copies.theirs(link.peer(), theirs, memory.of(theirs.incarnation()))
+        : null;
   }
 }
