@@ -3,17 +3,27 @@ package io.bowline.raft.testkit;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.checks.NamedMembers;
 import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.Wish;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
+import io.bowline.raft.testkit.cluster.Errand;
 import io.bowline.raft.testkit.cluster.LivenessBound;
+import io.bowline.raft.testkit.cluster.NodeSettings;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.faults.Fault;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +51,7 @@ public final class SimulatedCluster {
   private static final int CLIENTS = 1;
 
   private final Simulation simulation;
-  private final ClusterSettings settings;
+  private ClusterSettings settings;
   private final List<Runnable> undone = new ArrayList<>();
   private @Nullable Cluster running;
 
@@ -68,6 +78,20 @@ public final class SimulatedCluster {
       throw new IllegalArgumentException("1 to " + RunPlan.MAX_NODES + " nodes, not " + nodes);
     }
     return new SimulatedCluster(nodes, seed);
+  }
+
+  /**
+   * With so many more machines, on which nothing runs until they {@link #join}. Their names follow
+   * those of the voters.
+   *
+   * @throws IllegalStateException if the cluster serves something already
+   */
+  public SimulatedCluster withSpares(int count) {
+    if (running != null) {
+      throw new IllegalStateException("spare machines come before serve(...)");
+    }
+    settings = settings.withSpares(Collections.nCopies(count, NodeSettings.calm()));
+    return this;
   }
 
   /**
@@ -114,10 +138,56 @@ public final class SimulatedCluster {
     return cluster().id(cluster().leaderSlot());
   }
 
-  /** All nodes but the {@link #leader()}. */
+  /** All members but the {@link #leader()}. */
   public List<NodeId> followers() {
     NodeId leader = leader();
-    return nodes().stream().filter(node -> !node.equals(leader)).toList();
+    return nodes().stream()
+        .filter(node -> !node.equals(leader) && membership().member(node) != null)
+        .toList();
+  }
+
+  /** The newest membership that is committed; time passes until the group is founded. */
+  public Membership membership() {
+    NamedMembers members = cluster().protocol().members();
+    await("found the group", () -> members.committed() != null);
+    return Objects.requireNonNull(members.committed());
+  }
+
+  /**
+   * Gives that machine an empty disk and starts it there: it waits to be added. If it was a member,
+   * that member is lost.
+   */
+  public void join(NodeId node) {
+    int slot = cluster().slot(node);
+    cluster().node(slot).script().install(true);
+    cluster().restart(slot);
+  }
+
+  /** Where that node listens. */
+  public String address(NodeId node) {
+    return Names.address(cluster().slot(node));
+  }
+
+  /**
+   * An operator asks the leader for these changes, and each next leader with the index that he has
+   * read, until he knows the outcome; a node has ten seconds to answer and to catch up.
+   */
+  public MembershipOutcome change(MemberChange... changes) {
+    return outcome(begin(changes));
+  }
+
+  Errand begin(MemberChange... changes) {
+    leader();
+    List<NamedMembers.Committed> history = cluster().protocol().members().history();
+    NamedMembers.Committed read = history.get(history.size() - 1);
+    Wish wish =
+        new Wish(List.of(changes), read.membership(), read.index(), false, simulation.now());
+    return cluster().operators().ask(wish, Duration.ofSeconds(10));
+  }
+
+  MembershipOutcome outcome(Errand errand) {
+    await("answer " + errand.wish(), errand::isEnded);
+    return Objects.requireNonNull(errand.outcome());
   }
 
   /** Cuts a node off from all others and from the client. Its process goes on. */
@@ -193,8 +263,7 @@ public final class SimulatedCluster {
     if (node == null || !node.isLeader()) {
       return false;
     }
-    long reached = cluster().nodes().stream().filter(peer -> reaches(slot, peer.slot())).count();
-    return reached > cluster().size() / 2;
+    return cluster().protocol().foundings().isQuorum(peer -> reaches(slot, peer));
   }
 
   private boolean reaches(int slot, int other) {

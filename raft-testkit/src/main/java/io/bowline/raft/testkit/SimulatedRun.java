@@ -1,16 +1,20 @@
 package io.bowline.raft.testkit;
 
+import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.testkit.checks.History;
+import io.bowline.raft.testkit.checks.ProtocolChecks;
 import io.bowline.raft.testkit.checks.Service;
 import io.bowline.raft.testkit.cluster.AtRest;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
+import io.bowline.raft.testkit.cluster.Errand;
 import io.bowline.raft.testkit.cluster.LivenessBound;
 import io.bowline.raft.testkit.cluster.NodeMark;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.faults.Nemesis;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Served;
+import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -21,6 +25,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +51,9 @@ public final class SimulatedRun {
   private final Cluster cluster;
   private final Nemesis nemesis;
   private final ClusterSettings settings;
-  private final List<Integer> core = new ArrayList<>();
+
+  /** The slots of the nodes that stay broken. */
+  private final List<Integer> broken = new ArrayList<>();
 
   /**
    * The run of that plan.
@@ -81,11 +88,17 @@ public final class SimulatedRun {
     int drawn = voters(simulation.random("voters"));
     int nodes = plan.nodes() == 0 ? drawn : plan.nodes();
     int commandBytes = served instanceof Ledger ? Ledger.MOST_BYTES : ANY_COMMAND_BYTES;
-    this.settings =
+    ClusterSettings founders =
         ClusterSettings.draw(simulation.random("settings"), nodes, plan.clients(), commandBytes);
+    this.settings =
+        plan.areas().contains(FaultArea.OPERATOR)
+            ? founders.withDrawnSpares(simulation.random("spares"), commandBytes)
+            : founders;
+    observer.machines(settings.nodes().size());
     this.cluster = new Cluster(simulation, settings, served);
     this.nemesis = new Nemesis(cluster, plan.areas(), plan.schedule());
     cluster.history().limit(plan.maxOperations());
+    cluster.operators().checks().knowsAllWishes();
   }
 
   /** Mostly what people run, and now and then each other size. */
@@ -106,9 +119,17 @@ public final class SimulatedRun {
     return nemesis;
   }
 
-  /** The nodes that were healed. */
+  /** The members that were healed. */
   List<Integer> core() {
-    return core;
+    ProtocolChecks protocol = cluster.protocol();
+    return IntStream.range(0, cluster.size())
+        .filter(
+            slot ->
+                !broken.contains(slot)
+                    && !protocol.isSpoilt(slot)
+                    && !protocol.foundings().staysOut(slot))
+        .boxed()
+        .toList();
   }
 
   /**
@@ -139,21 +160,21 @@ public final class SimulatedRun {
     nemesis.stop();
     heal(simulation.random("ending"));
     settle();
-    core.removeIf(cluster.protocol().foundings()::staysOut);
+
     if (served instanceof Application<?, ?> application) {
       checkEnd(application);
     }
     if (simulation.random("black box").nextInt(ONE_IN) == 0) {
       cluster.service().checkHistory();
     }
-    new AtRest(simulation, cluster).check(core);
+    new AtRest(simulation, cluster).check(core());
   }
 
   /** Everything has come to rest: what must hold then, by the application's own word. */
   private <C, R> void checkEnd(Application<C, R> application) {
     @SuppressWarnings("unchecked") // the cluster was made with it
     Service<C, R> service = (Service<C, R>) cluster.service();
-    RunEnd<C, R> end = new RunEnd<>(service.calls(), service.replicas(core), nemesis.schedule());
+    RunEnd<C, R> end = new RunEnd<>(service.calls(), service.replicas(core()), nemesis.schedule());
     try {
       application.checkEnd(end);
     } catch (RuntimeException | AssertionError broken) {
@@ -170,34 +191,42 @@ public final class SimulatedRun {
 
   /** Everything, or half of the time a core with a quorum; what else is broken stays so. */
   private void heal(Prng random) {
-    int size = settings.nodes().size();
-    List<Integer> whole = new ArrayList<>();
-    for (int slot = 0; slot < size; slot++) {
-      if (!cluster.protocol().isSpoilt(slot) && !cluster.protocol().foundings().staysOut(slot)) {
-        whole.add(slot);
-      }
-    }
-    int quorum = size / 2 + 1;
+    List<Integer> whole = core();
     // before the founding is complete all are needed: then a core of others is no quorum
     boolean founded = cluster.protocol().foundings().isComplete();
     // a node without a whole snapshot needs a leader that has one
     boolean haveSnapshots =
         whole.stream().allMatch(slot -> cluster.node(slot).disk().counts().rotten == 0);
     boolean alone = cluster.neighbour() == null; // the neighbours' founding is not known here
-    boolean someAreLearners = cluster.protocol().budget().isLent();
     boolean allAreNeeded =
-        someAreLearners || !founded || !haveSnapshots || !alone || whole.size() == quorum;
+        !cluster.operators().areDone()
+            || !founded
+            || !haveSnapshots
+            || !alone
+            || dispensable().isEmpty();
     if (allAreNeeded || random.nextBoolean()) {
-      core.addAll(whole);
       cluster.heal();
       return;
     }
     do {
-      whole.remove(random.nextInt(whole.size()));
-    } while (whole.size() > quorum && random.nextBoolean());
-    core.addAll(whole);
+      List<Integer> some = dispensable();
+      broken.add(some.get(random.nextInt(some.size())));
+    } while (!dispensable().isEmpty() && random.nextBoolean());
     simulation.marks().hit(NodeMark.HEALED_A_CORE);
-    cluster.heal(slot -> core.contains(slot) || cluster.protocol().isSpoilt(slot), random);
+    cluster.heal(slot -> !broken.contains(slot), random);
+  }
+
+  /** Those of the core without each of which it has a quorum. */
+  private List<Integer> dispensable() {
+    List<Integer> core = core();
+    return core.stream()
+        .filter(
+            slot ->
+                cluster
+                    .protocol()
+                    .foundings()
+                    .isQuorum(other -> other != slot && core.contains(other)))
+        .toList();
   }
 
   private SortedMap<String, Long> marks() {
@@ -216,7 +245,7 @@ public final class SimulatedRun {
         marks(),
         nemesis.schedule(),
         failure,
-        settings.nodes().size(),
+        settings.founders(),
         settings.clients().size());
   }
 
@@ -227,17 +256,29 @@ public final class SimulatedRun {
     if (neighbour != null) {
       serveAgain(neighbour.history(), "serve beside it");
     }
-    await("vote as before", () -> !cluster.protocol().budget().isLent());
+    await("end its changes", cluster.operators()::rest);
     cluster.history().end();
     if (neighbour != null) {
       neighbour.history().end();
     }
     await("rest", () -> isAtRest() && neighbourIsAtRest());
-    for (int slot : core) {
-      if (!cluster.protocol().foundings().staysOut(slot)) {
-        cluster.node(slot).requireWhole();
-      }
+    if (broken.isEmpty() && cluster.operators().haveWorked()) {
+      changeAtRest();
     }
+    core().forEach(slot -> cluster.node(slot).requireWhole());
+  }
+
+  /** Whatever was begun and given up before, the next wish is done, and needs nobody's write. */
+  private void changeAtRest() {
+    Errand errand = cluster.operators().askAnything(simulation.random("last wish"));
+    if (errand == null) {
+      return;
+    }
+    await("do " + errand.wish(), errand::isEnded);
+    if (!(errand.outcome() instanceof MembershipOutcome.Done)) {
+      throw simulation.failure("LIVENESS", errand.wish() + " ends with " + errand.outcome());
+    }
+    await("rest behind " + errand.wish(), () -> cluster.operators().rest() && isAtRest());
   }
 
   private void serveAgain(History<?, ?> history, String what) {
@@ -250,7 +291,7 @@ public final class SimulatedRun {
     if (neighbour == null) {
       return true;
     }
-    for (int slot : core) {
+    for (int slot = 0; slot < cluster.protocol().foundings().founders(); slot++) {
       if (cluster.node(slot).neighbourApplied() < neighbour.ghost().lastIndex()) {
         return false;
       }
@@ -272,12 +313,7 @@ public final class SimulatedRun {
     if (cluster.history().pending() > 0) {
       return false;
     }
-    for (int slot : core) {
-      if (!cluster.protocol().foundings().staysOut(slot) && !hasAll(slot)) {
-        return false;
-      }
-    }
-    return true;
+    return core().stream().allMatch(this::hasAll);
   }
 
   private boolean hasAll(int slot) {
@@ -290,7 +326,7 @@ public final class SimulatedRun {
   private String unrest(String what, LivenessBound bound) {
     StringBuilder text = new StringBuilder();
     text.append("does not ").append(what).append(" within ").append(bound).append(", healed are");
-    for (int slot : core) {
+    for (int slot : core()) {
       text.append(' ').append(cluster.id(slot));
     }
     text.append(": ").append(cluster.history().pending()).append(" calls wait, ");

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.testkit.cluster.CalmListener;
 import io.bowline.raft.testkit.cluster.Cluster;
-import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.RunObserver;
@@ -33,14 +32,16 @@ class CalmPhasesTest {
     @Override
     public void calmBegins(long now) {
       begun.add(now);
-      whole &= cluster.nodes().stream().allMatch(SimulatedNode::isUp);
+      whole &=
+          cluster.nodes().stream().allMatch(node -> node.isUp() || !node.script().isInstalled());
       whole &= cluster.network().rates().loss == 0 && !cluster.network().isBlocked(0, 1);
     }
 
     @Override
     public void calmEnds(long now) {
       ended.add(now);
-      whole &= cluster.nodes().stream().allMatch(SimulatedNode::isUp);
+      whole &=
+          cluster.nodes().stream().allMatch(node -> node.isUp() || !node.script().isInstalled());
       whole &= cluster.network().rates().loss == 0 && !cluster.network().isBlocked(0, 1);
     }
   }

@@ -119,7 +119,7 @@ class RunChecksTest {
   @Test
   void aDiskThatIsSaidToBeForeignMustNotStart() {
     Cluster cluster = servingFor(Duration.ofSeconds(10));
-    cluster.node(1).mustNotStart();
+    cluster.node(1).script().mustNotStart();
     cluster.crash(1);
 
     assertSeen("CLONE_ACCEPTED", () -> restart(cluster));

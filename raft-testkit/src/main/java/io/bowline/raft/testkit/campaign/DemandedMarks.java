@@ -4,6 +4,7 @@ import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.checks.CallMark;
 import io.bowline.raft.testkit.checks.ElectionMark;
 import io.bowline.raft.testkit.checks.LogMark;
+import io.bowline.raft.testkit.checks.MemberMark;
 import io.bowline.raft.testkit.checks.ReplicationMark;
 import io.bowline.raft.testkit.checks.SnapshotMark;
 import io.bowline.raft.testkit.cluster.NodeMark;
@@ -32,6 +33,7 @@ final class DemandedMarks {
               CallMark.values(),
               LimitMark.values(),
               NodeMark.values(),
+              MemberMark.values(),
               FaultMark.values())
           .flatMap(Stream::of)
           .toList();

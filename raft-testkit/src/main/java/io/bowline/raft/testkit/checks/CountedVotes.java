@@ -1,12 +1,17 @@
 package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
-import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,9 +60,11 @@ final class CountedVotes {
     counts(candidate, candidate, number, protocol.node(candidate).incarnation());
   }
 
-  /** Alone it asks nobody, and leads by its own vote. */
-  void leadsAlone(int slot, long number) {
-    asks(slot, number);
+  /** Whether it is the only voter by its log: then it asks nobody, and leads by its own vote. */
+  boolean isAlone(int slot) {
+    Membership effective = protocol.node(slot).effective();
+    Peer own = protocol.foundings().directory(slot);
+    return effective != null && own != null && Majorities.agree(effective, voter -> voter.is(own));
   }
 
   void granted(int voter, int candidate, long number) {
@@ -100,8 +107,7 @@ final class CountedVotes {
    * here: the core's own look may be what is wrong.
    */
   private boolean isNamed(int voter, int candidate, @Nullable Incarnation directory) {
-    Membership appended = protocol.node(candidate).effective();
-    Membership effective = appended == null ? protocol.members().founding() : appended;
+    Membership effective = protocol.node(candidate).effective();
     if (effective == null) { // nobody is complete, and nobody may vote: that is another check's
       return true;
     }
@@ -110,19 +116,28 @@ final class CountedVotes {
         .anyMatch(member -> directory != null && directory.equals(member.incarnation()));
   }
 
-  /** It leads that term: a majority of all voters counts for it. */
+  /** It leads that term: a majority of the voters counts for it, of both sides if there are two. */
   void requireQuorum(int slot, long number) {
-    Term votes = term(number);
-    int count = 0;
-    boolean[] voters = new boolean[nodes];
-    for (int voter = 0; voter < nodes; voter++) {
-      voters[voter] = votes.counted[voter][slot];
-      count += voters[voter] ? 1 : 0;
+    if (isAlone(slot)) {
+      asks(slot, number);
     }
-    if (count < nodes / 2 + 1) {
+    Term votes = term(number);
+    Membership effective = protocol.node(slot).effective();
+    Predicate<Member> counts =
+        member -> {
+          int voter = Names.slot(member.id());
+          return votes.counted[voter][slot]
+              && Objects.equals(votes.sent[voter][slot], member.incarnation());
+        };
+    if (effective == null || !Majorities.agree(effective, counts)) {
+      List<NodeId> voters =
+          IntStream.range(0, nodes)
+              .filter(voter -> votes.counted[voter][slot])
+              .mapToObj(Names::id)
+              .toList();
       throw simulation.failure(
           "ELECTED_BY_QUORUM",
-          Names.id(slot) + " leads " + number + " by " + Arrays.toString(voters));
+          Names.id(slot) + " leads " + number + " by " + voters + " of " + effective);
     }
     terms.headMap(number - 64, false).clear(); // nobody asks in them any more
   }

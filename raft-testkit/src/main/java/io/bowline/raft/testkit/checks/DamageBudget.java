@@ -1,103 +1,125 @@
 package io.bowline.raft.testkit.checks;
 
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
 /**
  * Which disks were spoilt, and whether another one may be (docs/testing/README.md): while a quorum
- * stands without it, and what it held is still where each quorum meets it.
+ * stands without it, and what it held is still where each quorum meets it. That must be so under
+ * each membership that is in force, or may come into force.
  */
 public final class DamageBudget {
+  private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final boolean[] bad;
 
-  /** One node does not vote: of the others each is needed as much as when all do. */
-  private boolean isLent;
+  /** What operators have asked for and may still get. */
+  private Supplier<List<Membership>> planned = List::of;
 
-  DamageBudget(ProtocolChecks protocol, int nodes) {
+  DamageBudget(Simulation simulation, ProtocolChecks protocol, int nodes) {
+    this.simulation = simulation;
     this.protocol = protocol;
     this.bad = new boolean[nodes];
+  }
+
+  /** Says from now on which memberships may come, beside those that are written. */
+  public void plannedBy(Supplier<List<Membership>> operators) {
+    planned = operators;
   }
 
   void spoilt(int slot) {
     bad[slot] = true;
   }
 
+  /** The machine has a new disk, on which nobody has ever counted. */
+  public void renewed(int slot) {
+    bad[slot] = false;
+  }
+
   boolean isSpoilt(int slot) {
     return bad[slot];
   }
 
-  int spoilt() {
-    int count = 0;
-    for (boolean one : bad) {
-      count += one ? 1 : 0;
-    }
-    return count;
+  /** Whether nobody may count on that member any more. */
+  public boolean isLost(Member member) {
+    return bad[Names.slot(member.id())] || !protocol.foundings().isThere(member);
   }
 
-  /** Whether a quorum stands without this disk too, and it is whole. */
-  public boolean maySpoil(int slot) {
-    return !isLent && !bad[slot] && spoilt() + 1 <= (bad.length - 1) / 2 && isWholeWithout(slot);
-  }
-
-  /**
-   * Whether one node may be a learner for a while: of an odd number of nodes a quorum is as large
-   * without it, so that all that counts quorums counts on. From then on no disk is spoilt.
-   */
-  public boolean lend() {
-    boolean may = !isLent && bad.length % 2 == 1 && spoilt() == 0 && allTakePart();
-    isLent |= may;
-    return may;
-  }
-
-  private boolean allTakePart() {
-    boolean all = protocol.foundings().isComplete();
-    for (int slot = 0; slot < bad.length; slot++) {
-      all &= !protocol.foundings().staysOut(slot);
-    }
+  /** The committed membership, and all that may follow it without anybody asking. */
+  public List<Membership> possible() {
+    List<Membership> all = protocol.members().since(simulation.now() + 1);
+    all.addAll(planned.get());
     return all;
   }
 
-  /** It votes again. */
-  public void giveBack() {
-    isLent = false;
-  }
-
-  /** Whether a node may be a learner now. */
-  public boolean isLent() {
-    return isLent;
+  /**
+   * Whether a quorum stands without this disk too, and it is whole; and everybody is complete, so
+   * that a stranger is known.
+   */
+  public boolean maySpoil(int slot) {
+    if (bad[slot]
+        || protocol.foundings().directory(slot) == null
+        || !protocol.foundings().isComplete()) {
+      return false;
+    }
+    Predicate<Member> stays = member -> !isOn(slot, member) && !isLost(member);
+    TermRuns committed = protocol.committed();
+    Predicate<Member> holds = stays.and(member -> holds(member, committed, committed.last()));
+    return possible().stream()
+        .flatMap(membership -> Majorities.sides(membership).stream())
+        .filter(voters -> voters.stream().anyMatch(member -> isOn(slot, member)))
+        .allMatch(voters -> Majorities.agree(voters, stays) && meetsEachQuorum(voters, holds));
   }
 
   /**
-   * Whether all that is committed stands on one more of the other disks than may be missing while a
-   * quorum stands, and everybody is complete, so that a stranger is known.
+   * Whether each quorum meets another disk that has all that this one ever promised: also a quorum
+   * of an earlier membership, by which those go that have not heard of a later one.
    */
-  private boolean isWholeWithout(int slot) {
-    TermRuns committed = protocol.committed();
-    long last = committed.last();
-    return protocol.foundings().isComplete() && othersHold(slot, last, committed.termAt(last));
-  }
-
-  /** Whether each quorum meets another whole disk that has all that this one ever promised. */
   public boolean othersHoldAllOf(int slot) {
     TermRuns own = protocol.node(slot).durable().log();
-    return othersHold(slot, own.last(), own.lastTerm());
+    List<NamedMembers.Committed> history = protocol.members().history();
+    for (int at = 0; at + 1 < history.size(); at++) {
+      long promised = Math.min(own.last(), history.get(at + 1).index());
+      Predicate<Member> guards =
+          member -> !protocol.foundings().isThere(member) || holds(member, own, promised);
+      if (!isGuarded(history.get(at).membership(), slot, guards)) {
+        return false;
+      }
+    }
+    Predicate<Member> guards = member -> !isLost(member) && holds(member, own, own.last());
+    return possible().stream().allMatch(membership -> isGuarded(membership, slot, guards));
   }
 
-  private boolean othersHold(int slot, long index, long term) {
-    int holders = 0;
-    for (int other = 0; other < bad.length; other++) {
-      TermRuns held = protocol.node(other).durable().log();
-      boolean holds = index == 0 || held.holds(index, term);
-      holders += other != slot && !bad[other] && holds ? 1 : 0;
-    }
-    return holders >= bad.length - bad.length / 2;
+  private boolean isGuarded(Membership membership, int slot, Predicate<Member> guards) {
+    return Majorities.sides(membership).stream()
+        .filter(voters -> voters.stream().anyMatch(member -> isOn(slot, member)))
+        .allMatch(voters -> meetsEachQuorum(voters, guards.and(member -> !isOn(slot, member))));
+  }
+
+  private boolean isOn(int slot, Member member) {
+    return Names.slot(member.id()) == slot && protocol.foundings().isThere(member);
+  }
+
+  private static boolean meetsEachQuorum(List<Member> voters, Predicate<Member> isSo) {
+    return Majorities.count(voters, isSo) >= voters.size() - voters.size() / 2;
+  }
+
+  private boolean holds(Member member, TermRuns log, long index) {
+    TermRuns held = protocol.node(Names.slot(member.id())).durable().log();
+    return index == 0 || held.holds(index, log.termAt(index));
   }
 
   /**
-   * How many disks must hold what is committed: a majority; once disks were spoilt, so many that
-   * each quorum of those that still count meets one of them.
+   * Whether that entry is on the disks of a majority of these voters. Those that are lost may have
+   * held it, but one whole disk does.
    */
-  int holdersNeeded() {
-    int majority = bad.length / 2 + 1;
-    int spoilt = spoilt();
-    return spoilt == 0 ? majority : Math.max(1, bad.length - spoilt - majority + 1);
+  boolean isOnQuorum(List<Member> voters, TermRuns log, long index) {
+    int holders = Majorities.count(voters, member -> !isLost(member) && holds(member, log, index));
+    return holders > 0 && holders + Majorities.count(voters, this::isLost) > voters.size() / 2;
   }
 }

@@ -65,6 +65,12 @@ final class Elections {
     return lead != null && lead.slot() == slot;
   }
 
+  /** Who has led that term; negative if nobody is known to. */
+  int leaderOf(long term) {
+    Lead lead = leads.get(term);
+    return lead == null ? -1 : lead.slot();
+  }
+
   /** The leaders of later terms so far. */
   SortedMap<Long, Lead> after(long term) {
     return leads.tailMap(term, false);

@@ -1,6 +1,9 @@
 package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.simulation.LongTable;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -14,6 +17,7 @@ final class EntryTable {
   private final Simulation simulation;
   private final LongTable entries = new LongTable();
   private @Nullable SessionModel sessions;
+  private @Nullable NamedMembers members;
 
   EntryTable(Simulation simulation) {
     this.simulation = simulation;
@@ -22,6 +26,11 @@ final class EntryTable {
   /** Each new entry is told to it. */
   void tell(SessionModel model) {
     sessions = model;
+  }
+
+  /** Each new membership is told to them. */
+  void tell(NamedMembers named) {
+    members = named;
   }
 
   /** How many entries there ever were. */
@@ -41,6 +50,10 @@ final class EntryTable {
     }
     if (known == 0 && sessions != null) {
       sessions.written(cursor);
+    }
+    if (known == 0 && members != null && cursor.type() == EntryType.MEMBERSHIP) {
+      members.written(
+          new EntryId(cursor.index(), cursor.term()), Membership.decode(cursor.payload()));
     }
   }
 }

@@ -5,17 +5,23 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +34,11 @@ public final class Foundings {
   private final Simulation simulation;
   private final @Nullable Incarnation[] directory;
   private final Founding[] written;
+  private final NamedMembers members;
+  private final Set<NodeId> invited = new TreeSet<>();
+
+  /** So many of the first machines found the group; the others may join it. */
+  private int founders;
 
   /**
    * Directories that were lost after they had written a record: it may be completed all the same.
@@ -37,11 +48,35 @@ public final class Foundings {
   /** By founding: the directories that have written its record, lost ones too. */
   private final Map<FoundingId, Set<Incarnation>> writers = new HashMap<>();
 
-  Foundings(Simulation simulation, int nodes) {
+  Foundings(Simulation simulation, NamedMembers members, int nodes) {
+    this.members = members;
+    this.founders = nodes;
     this.simulation = simulation;
     this.directory = new Incarnation[nodes];
     this.written = new Founding[nodes];
     Arrays.fill(written, Founding.FRESH);
+  }
+
+  /** How many of the first machines found the group. */
+  public int founders() {
+    return founders;
+  }
+
+  /** Only so many of the first machines found the group. */
+  public void founders(int count) {
+    founders = count;
+  }
+
+  /** The directory on that machine; {@code null} if no process has opened its disk yet. */
+  public @Nullable Peer directory(int slot) {
+    Incarnation own = directory[slot];
+    return own == null ? null : new Peer(Names.id(slot), own);
+  }
+
+  /** Whether that member's directory is the one on its machine; of one that names none, any is. */
+  public boolean isThere(Member member) {
+    Incarnation named = member.incarnation();
+    return named == null || named.equals(directory[Names.slot(member.id())]);
   }
 
   /** A process has opened that directory, and read so from it. */
@@ -86,7 +121,7 @@ public final class Foundings {
 
   private void completed(int slot, Founding founding) {
     Incarnation own = directory[slot];
-    if (own == null || !names(founding, own)) {
+    if (own == null || !(names(founding, own) || isAdded(new Peer(Names.id(slot), own)))) {
       throw fail(slot, "is complete under a record that does not name it: " + founding);
     }
     FoundingId id = founding.id();
@@ -104,6 +139,16 @@ public final class Foundings {
       }
     }
     simulation.marks().hit(LogMark.FOUNDING_COMPLETE);
+  }
+
+  /** An operator wants these to be added. */
+  void invited(Collection<NodeId> ids) {
+    invited.addAll(ids);
+  }
+
+  /** It may hear of the entry that names it before that is sent or written (identity 16). */
+  private boolean isAdded(Peer joiner) {
+    return members.everNamed(joiner) || invited.contains(joiner.id());
   }
 
   /**
@@ -138,12 +183,15 @@ public final class Foundings {
    */
   public boolean mayLose(int slot) {
     boolean hasWritten = written[slot].state() == Founding.State.WRITTEN;
-    return !hasBegun() && (!hasWritten || lostWriters + 1 <= (written.length - 1) / 2);
+    return !hasBegun() && (!hasWritten || lostWriters + 1 <= (founders - 1) / 2);
   }
 
-  /** Whether the group is founded without that machine's directory of now. */
+  /**
+   * Whether that machine's directory of now is no member: the group was founded without it, has not
+   * added it yet, or has removed it.
+   */
   public boolean staysOut(int slot) {
-    return hasBegun() && !isNamed(slot);
+    return hasBegun() ? !isNamed(slot) : slot >= founders;
   }
 
   /** Whether any directory is complete: from then on it may acknowledge. */
@@ -162,25 +210,37 @@ public final class Foundings {
   }
 
   /** Whether that machine's directory is complete. */
-  boolean isComplete(int slot) {
+  public boolean isComplete(int slot) {
     return written[slot].isComplete();
   }
 
-  /** Whether every machine's directory is complete. */
+  /** Whether every voter's directory is complete, as far as it is still there. */
   public boolean isComplete() {
-    for (Founding one : written) {
-      if (!one.isComplete()) {
-        return false;
-      }
-    }
-    return true;
+    Membership now = members.committed();
+    return hasBegun()
+        && now != null
+        && Majorities.incoming(now).stream()
+            .allMatch(voter -> !isThere(voter) || isComplete(Names.slot(voter.id())));
   }
 
-  /** Whether that node's directory of now is one that the group's founding names. */
+  /** Whether that node's directory of now is one that the committed membership names. */
   boolean isNamed(int slot) {
-    Membership record = record();
-    Incarnation own = directory[slot];
-    Member member = record == null ? null : record.member(Names.id(slot));
-    return member != null && own != null && own.equals(member.incarnation());
+    Membership now = members.committed();
+    Peer own = directory(slot);
+    return now != null && own != null && now.names(own);
+  }
+
+  /** Whether the nodes in these slots are a quorum, by the membership that is committed. */
+  public boolean isQuorum(IntPredicate slots) {
+    Membership now = members.committed();
+    return now == null
+        ? IntStream.range(0, founders).filter(slots).count() > founders / 2
+        : Majorities.agree(now, voter -> isThere(voter) && slots.test(Names.slot(voter.id())));
+  }
+
+  /** The index of the committed entry that has removed that machine's directory; 0 if none has. */
+  public long removedAt(int slot) {
+    Peer own = directory(slot);
+    return own == null ? 0 : members.removedAt(own);
   }
 }

@@ -1,12 +1,13 @@
 package io.bowline.raft.testkit.checks;
 
+import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
@@ -32,6 +33,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   private final TermRuns committed = new TermRuns();
   private final NamedMembers members;
   private final Foundings foundings;
+  private final QuorumCommits commits;
   private final ToldRoles roles;
   private final Marks marks;
   private final TreeSet<Long> truncated = new TreeSet<>();
@@ -46,11 +48,13 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     this.kept = new KeptState(nodes);
     this.promises = new PromiseChecks(simulation, this, nodes);
     this.elections = new Elections(simulation, this, nodes);
-    this.budget = new DamageBudget(this, nodes);
+    this.budget = new DamageBudget(simulation, this, nodes);
     this.roles = new ToldRoles(simulation, nodes);
     this.marks = simulation.marks();
-    this.members = new NamedMembers();
-    this.foundings = new Foundings(simulation, nodes);
+    this.members = new NamedMembers(simulation, committed);
+    wire.entries().tell(members);
+    this.foundings = new Foundings(simulation, members, nodes);
+    this.commits = new QuorumCommits(this, nodes);
   }
 
   public void add(int slot, StorageChecks checks) {
@@ -92,6 +96,11 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   /** The highest index that anybody has reported as committed. */
   public long commitIndex() {
     return committed.last();
+  }
+
+  /** The term of the last entry that is committed. */
+  public long committedTerm() {
+    return committed.lastTerm();
   }
 
   /** The terms of what is committed. */
@@ -140,10 +149,6 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     wire.entries().entry(cursor, prevTerm);
   }
 
-  void membership(EntryId id, Membership membership) {
-    members.written(id, membership);
-  }
-
   /**
    * The guard of truncations: a leader drops nothing, and an entry never goes in a term in which it
    * is committed, or a later one. In an earlier one it may: a late message of a leader without it
@@ -169,7 +174,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     marks.hitIf(log.last() - first >= 9, LogMark.TRUNCATED_MANY);
     marks.hitIf(nodes[slot].durable().log().last() >= first, LogMark.TRUNCATED_DURABLE);
     marks.hitIf(batch.lastIndex() < log.last(), LogMark.TRUNCATED_BY_SHORTER);
-    marks.hitIf(!truncated.add(first * 8 + slot), LogMark.TRUNCATED_TWICE_AT_ONE_INDEX);
+    marks.hitIf(!truncated.add(first * nodes.length + slot), LogMark.TRUNCATED_TWICE_AT_ONE_INDEX);
     marks.hitIf(log.termAt(first) != log.lastTerm(), LogMark.TRUNCATED_OLDER_LEADERS_ENTRIES);
   }
 
@@ -249,13 +254,11 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     simulation.observer().commit(simulation.now(), slot, index);
   }
 
-  /** The newest term that it led. One node alone tells nobody when it is elected. */
+  /** The newest term that it led. The only voter may tell nobody when it is elected. */
   private long termLedBy(int slot, long index) {
-    if (nodes.length == 1) {
-      long own = nodes[slot].durable().ballot().term();
-      elections.votes().leadsAlone(slot, own);
-      elected(slot, own);
-      return own;
+    Ballot own = nodes[slot].durable().ballot();
+    if (own.isFor(Names.id(slot)) && !hasLeader(own.term()) && elections.votes().isAlone(slot)) {
+      elected(slot, own.term());
     }
     long term = elections.newestTermOf(slot);
     if (term == 0) {
@@ -266,24 +269,11 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
 
   /** Nobody has said so before: the disks of a quorum must hold it, and all later leaders. */
   private void firstReport(int slot, long term, long index) {
-    int holders = 0;
-    TermRuns sample = null;
-    for (int other = 0; other < nodes.length; other++) {
-      TermRuns held = nodes[other].durable().log();
-      if (held.holds(index, term) && !budget.isSpoilt(other)) {
-        holders++;
-        sample = held;
-      }
-    }
-    if (sample == null || holders < budget.holdersNeeded()) {
-      throw fail(
-          "COMMITTED_ON_QUORUM",
-          slot,
-          "commits " + index + " in term " + term + ", durable on " + holders + " nodes: " + all());
-    }
+    TermRuns sample = commits.requireQuorum(slot, term, index);
     long before = committed.last();
     committed.extendFrom(sample, index);
-    commitMarks(slot, term, before, holders);
+    members.committed(before);
+    commits.marks(slot, term, before);
     elections.reported(term, index);
     for (Map.Entry<Long, Elections.Lead> later : elections.after(term).entrySet()) {
       if (!later.getValue().atElection().holds(index, term)) {
@@ -292,29 +282,6 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
             later.getValue().slot(),
             "led " + later.getKey() + " without " + index + "@" + term);
       }
-    }
-    members.committed(committed, before);
-  }
-
-  private void commitMarks(int slot, long term, long before, int holders) {
-    marks.hit(ReplicationMark.COMMITTED);
-    marks.hitIf(committed.last() - before >= 32, ReplicationMark.COMMITTED_MANY);
-    marks.hitIf(committed.termAt(before + 1) < term, ReplicationMark.COMMITTED_OLDER_TERM);
-    boolean twoTerms =
-        committed.termAt(before + 1) < committed.termAt(Math.max(1, committed.last() - 1))
-            && committed.termAt(committed.last() - 1) < term;
-    marks.hitIf(twoTerms, ReplicationMark.COMMITTED_TWO_OLDER_TERMS);
-    marks.hitIf(
-        nodes.length > 2 && holders == nodes.length / 2 + 1,
-        ReplicationMark.COMMITTED_BY_BARE_QUORUM);
-    marks.hitIf(holders == nodes.length, ReplicationMark.COMMITTED_BY_ALL);
-    boolean own = nodes[slot].durable().log().holds(committed.last(), term);
-    marks.hitIf(!own, ReplicationMark.COMMITTED_WITHOUT_LEADERS_DISK);
-    marks.hitIf(marks.newestTerm > term, ReplicationMark.COMMITTED_BY_OLD_LEADER);
-    marks.hitIf(marks.cutsOfAll > 0, ReplicationMark.COMMITTED_AFTER_POWER_CUT_OF_ALL);
-    for (int other = 0; other < nodes.length; other++) {
-      marks.hitIf(nodes[other].isDown(), ReplicationMark.COMMITTED_WITH_NODE_DOWN);
-      marks.hitIf(promises.isPaused(other), ReplicationMark.COMMITTED_WITH_NODE_PAUSED);
     }
   }
 
@@ -383,14 +350,6 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
       TermRuns held = nodes[slot].durable().log();
       throw fail("DURABILITY", slot, "holds " + held + " at the end, committed are " + committed);
     }
-  }
-
-  private String all() {
-    StringBuilder text = new StringBuilder();
-    for (StorageChecks node : nodes) {
-      text.append(node.durable().log()).append(' ');
-    }
-    return text.toString().trim();
   }
 
   SimulationFailure fail(String check, int slot, String what) {

@@ -1,9 +1,14 @@
 package io.bowline.raft.testkit.checks;
 
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
-import java.util.Arrays;
+import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * A leader that no quorum answers leads on for an election timeout at most (thesis §6.2): what it
@@ -25,6 +30,8 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
 
   private final long[] term;
   private final long[] leadsSince;
+  private final long[] lookedAt;
+  private boolean checksQuorum = true;
 
   public QuorumContact(Simulation simulation, ProtocolChecks protocol, NodeBounds[] settings) {
     this.simulation = simulation;
@@ -34,6 +41,7 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
     this.confirmed = new long[nodes][nodes];
     this.term = new long[nodes];
     this.leadsSince = new long[nodes];
+    this.lookedAt = new long[nodes];
     this.patience = new long[nodes];
     for (int slot = 0; slot < nodes; slot++) { // its clock may be 5 % slow
       long timeout = settings[slot].electionTimeoutNanos();
@@ -55,7 +63,7 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
    * That node has answered a read of that time: a quorum must have answered it since (thesis §6.4).
    */
   public void read(int slot, long askedAt) {
-    if (confirmed.length > 1 && ofQuorum(confirmed[slot]) < askedAt) {
+    if (!hasQuorum(slot, confirmed[slot], askedAt)) {
       throw protocol.fail(
           "READ_CONFIRMED",
           slot,
@@ -65,27 +73,64 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
 
   @Override
   public void sent(int from, int to, Message message) {
-    if (!(message instanceof Message.Heartbeat) || to != (from == 0 ? 1 : 0)) {
+    if (!(message instanceof Message.Heartbeat) || lookedAt[from] == simulation.now()) {
       return;
     }
+    lookedAt[from] = simulation.now();
     if (message.term() > term[from]) {
       term[from] = message.term();
       leadsSince[from] = simulation.now();
     }
-    long alone = simulation.now() - Math.max(leadsSince[from], ofQuorum(heard[from]));
-    boolean knows = protocol.promises().ranSince(from, simulation.now() - patience[from]);
-    if (alone > patience[from] && knows) {
+    long lately = simulation.now() - patience[from];
+    if (checksQuorum
+        && leadsSince[from] < lately
+        && protocol.promises().ranSince(from, lately)
+        && !hasQuorum(from, heard[from], lately)) {
       throw protocol.fail(
           "LOST_QUORUM",
           from,
-          "leads on in term " + term[from] + ", no quorum has answered for " + alone / 1e9 + " s");
+          "leads on in term "
+              + term[from]
+              + ", no quorum has answered since "
+              + lately / 1e9
+              + " s");
     }
   }
 
-  /** When it had last heard so many others that they are a quorum with itself. */
-  private static long ofQuorum(long[] ofEach) {
-    long[] times = ofEach.clone();
-    Arrays.sort(times);
-    return times[times.length - times.length / 2];
+  /** Nodes run without check-quorum: only reads still need a quorum. */
+  public void leadersMayLeadOn() {
+    checksQuorum = false;
+  }
+
+  /** When the one was last answered by the other. */
+  long heard(int leader, int peer) {
+    return heard[leader][peer];
+  }
+
+  /**
+   * Whether it has heard so many since then that they are a quorum with itself, under a membership
+   * that it may have gone by meanwhile.
+   */
+  private boolean hasQuorum(int slot, long[] ofEach, long since) {
+    Predicate<Member> answered =
+        member -> {
+          int voter = Names.slot(member.id());
+          return voter == slot || ofEach[voter] >= since;
+        };
+    Membership own = protocol.node(slot).effective();
+    if (own != null && Majorities.agree(own, answered)) {
+      return true;
+    }
+    List<MembershipAt> pending = protocol.members().pending();
+    for (Membership other : protocol.members().since(since)) {
+      // what ends a committed joint one is in force before anybody has seen it
+      boolean isCommitted = pending.stream().noneMatch(at -> at.membership().equals(other));
+      if (isCommitted
+          ? Majorities.agree(Majorities.incoming(other), answered)
+          : Majorities.agree(other, answered)) {
+        return true;
+      }
+    }
+    return false;
   }
 }

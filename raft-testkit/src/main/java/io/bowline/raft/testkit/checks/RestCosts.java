@@ -81,7 +81,12 @@ public record RestCosts(
 
   /** What it has spent and had no reason for; {@code null} if there is nothing. */
   public @Nullable String excess(Spent spent) {
-    boolean mayLead = spent.asked() > 0 || peers == 0;
+    return excess(spent, false);
+  }
+
+  /** The same of one that may be known to lead, though it reaches nobody. */
+  public @Nullable String excess(Spent spent, boolean leads) {
+    boolean mayLead = leads || spent.asked() > 0 || peers == 0;
     long wakeUps = looks() + (mayLead ? heartbeats() : 0);
     String found = above("messages of its own", spent.asked(), (peers + broken) * heartbeats());
     long late = (long) peers * groups; // it was asked just before it was looked at

@@ -118,9 +118,9 @@ public final class StorageChecks {
     return identity != null && identity.holds(start);
   }
 
-  /** The last membership in its log; {@code null} if that is the one it began with. */
+  /** The membership in force by its log; {@code null} before the group is founded. */
   public @Nullable Membership effective() {
-    return memberships.effective();
+    return protocol.members().inForce(log, log.last());
   }
 
   /** The writes of this node. */

@@ -124,6 +124,7 @@ public final class WireCosts implements SimulatedNetwork.Observer {
       beats(from, to, message.term());
     } else if (!isRequest(message)
         && !(message instanceof Message.StateLostReply) // beside the answer to a heartbeat
+        && !(message instanceof Message.TimeoutNow) // a leader's last word
         && --owed[from][to] < 0) {
       throw fail("ANSWERED_ONCE", from, to, "was not asked for " + message);
     }

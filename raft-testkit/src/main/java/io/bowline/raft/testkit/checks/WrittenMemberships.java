@@ -9,10 +9,8 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /** The memberships in one node's log: one change at a time, and all of them found by a start. */
 final class WrittenMemberships {
@@ -28,19 +26,12 @@ final class WrittenMemberships {
     this.slot = slot;
   }
 
-  /** The last one; {@code null} if that is the one it began with. */
-  @Nullable Membership effective() {
-    Map.Entry<Long, Membership> last = held.lastEntry();
-    return last == null ? null : last.getValue();
-  }
-
   /** A start has recovered that log, and has read those memberships in it. */
   void opened(TermRuns recovered, LogShape read) {
     held.clear();
     List<MembershipAt> expected = in(recovered, read.before().index());
     for (MembershipAt at : expected) {
       held.put(at.id().index(), at.membership());
-      protocol.membership(at.id(), at.membership());
     }
     if (!expected.equals(read.memberships())) {
       throw fail(
@@ -90,7 +81,6 @@ final class WrittenMemberships {
     }
     held.put(at.id().index(), at.membership());
     everWritten.add(at);
-    protocol.membership(at.id(), at.membership());
   }
 
   private SimulationFailure fail(String check, String what) {

@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.cluster;
 
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.Holdings;
 import io.bowline.raft.testkit.checks.LeakChecks;
 import io.bowline.raft.testkit.checks.RestCosts;
@@ -47,14 +48,14 @@ public final class AtRest {
       }
     }
     long snapshots = snapshots();
-    simulation.runUntil(simulation.now() + settleNanos(whole.size() < cluster.size()));
+    simulation.runUntil(simulation.now() + settleNanos(whole.size() < members()));
     if (!restsFrugally(whole, snapshots)) {
       return;
     }
     for (int slot : whole) {
       SimulatedNode node = cluster.node(slot);
       if (node.isUp()) {
-        requireLean(node, whole.size() == cluster.size());
+        requireLean(node, whole.size() == members());
         if (!cluster.protocol().isSpoilt(slot)) {
           node.checks().hints().requireProof(Names.DIRECTORY, node.checks().log().last());
         }
@@ -102,6 +103,16 @@ public final class AtRest {
     return false;
   }
 
+  private int members() {
+    Membership now = cluster.protocol().members().committed();
+    return now == null ? cluster.protocol().foundings().founders() : now.members().size();
+  }
+
+  /** In the group of which it has more. */
+  private int peers() {
+    return Math.max(members(), groups > 1 ? cluster.protocol().foundings().founders() : 0) - 1;
+  }
+
   private long snapshots() {
     return cluster.nodes().stream().mapToLong(node -> node.disk().counts().snapshots).sum();
   }
@@ -110,7 +121,7 @@ public final class AtRest {
     for (int i = 0; i < whole.size(); i++) {
       SimulatedNode node = cluster.node(whole.get(i));
       Spent spent = node.spent().since(before.get(i));
-      String excess = node.isUp() ? excess(node, spent, cluster.size() - whole.size()) : null;
+      String excess = node.isUp() ? excess(node, spent, members() - whole.size()) : null;
       if (excess != null) {
         return excess;
       }
@@ -142,9 +153,9 @@ public final class AtRest {
 
   private @Nullable String excess(SimulatedNode node, Spent spent, int broken) {
     String excess =
-        RestCosts.of(WATCH_NANOS, cluster.size() - 1, groups, node.settings().bounds())
+        RestCosts.of(WATCH_NANOS, peers(), groups, node.settings().bounds())
             .with(broken, simulation.counts().largest())
-            .excess(spent);
+            .excess(spent, node.leads());
     return excess == null ? null : cluster.id(node.slot()) + " costs " + excess;
   }
 

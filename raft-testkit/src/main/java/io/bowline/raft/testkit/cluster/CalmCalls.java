@@ -1,6 +1,8 @@
 package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.model.Frame;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.checks.CallsInCalm;
@@ -285,7 +287,7 @@ final class CalmCalls implements CalmListener, CallsInCalm {
     }
     if (over.limit().equals("maxReplyBytes")) { // each session keeps its last one, to repeat it
       boolean passes = asker >= cluster.size() && client(asker).maxInFlight() > 1;
-      long most = calls + sessions() + (passes ? settings.group().maxRepliesPerSession() : 0);
+      long most = calls + sessions() + (passes ? group().maxRepliesPerSession() : 0);
       return most * cluster.ghost().longestReply() > over.allowed();
     }
     // a call's bytes are held until its callback is over, in the world it has ended before
@@ -301,8 +303,14 @@ final class CalmCalls implements CalmListener, CallsInCalm {
     return asked.caller == Caller.CLIENT && sessionsAreFew();
   }
 
+  private GroupSettings group() {
+    Membership now = cluster.protocol().members().committed();
+    return now == null ? settings.group() : now.settings();
+  }
+
   private boolean sessionsAreFew() {
-    return settings.group().maxSessions() < sessions();
+    return cluster.protocol().members().least(settings.group(), GroupSettings::maxSessions)
+        < sessions();
   }
 
   /** So many may have been opened. */

@@ -11,6 +11,9 @@ import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,10 @@ public final class CalmPhases {
   private final long patience;
   private final CalmCalls calls;
   private final CalmGroup group;
+
+  /** The slots of those that were no members when the calm began. */
+  private final Set<Integer> outside = new TreeSet<>();
+
   private @Nullable NetworkSettings network;
   private boolean quiet;
   private boolean calm;
@@ -53,6 +60,7 @@ public final class CalmPhases {
     observe(group);
     cluster.network().observe(group);
     observe(new CalmStrangers(cluster));
+    observe(new CalmWishes(cluster, calls));
     observe(calls);
     cluster.history().observe(calls);
   }
@@ -158,6 +166,8 @@ public final class CalmPhases {
     settledSince = isSettled() ? Math.min(settledSince, now) : Long.MAX_VALUE;
     committedBefore = cluster.protocol().commitIndex();
     if (settledSince != Long.MAX_VALUE && now - settledSince >= patience) {
+      outside.clear();
+      IntStream.range(0, cluster.size()).filter(slot -> !takesPart(slot)).forEach(outside::add);
       calm = true;
       simulation.marks().hit(NodeMark.CALM);
       listeners.forEach(listener -> listener.calmBegins(now));
@@ -167,11 +177,13 @@ public final class CalmPhases {
   }
 
   /**
-   * Whether that node takes part: its disk is whole, and the group's founding names its directory
-   * or may still do so.
+   * Whether that node takes part: its disk is whole, and the committed membership names its
+   * directory, or the founding may still do so. One that is added in calm has not settled.
    */
   boolean takesPart(int slot) {
-    return !cluster.protocol().isSpoilt(slot) && !cluster.protocol().foundings().staysOut(slot);
+    return !cluster.protocol().isSpoilt(slot)
+        && !cluster.protocol().foundings().staysOut(slot)
+        && !(calm && outside.contains(slot));
   }
 
   private boolean isHindered() {
@@ -190,7 +202,7 @@ public final class CalmPhases {
    */
   private boolean isSettled() {
     int leader = cluster.leaderSlot();
-    if (leader < 0 || !hasCommitted(leader) || goes(leader)) {
+    if (leader < 0 || !hasCommitted(leader) || goes(leader) || !cluster.operators().rest()) {
       return false;
     }
     for (SimulatedNode node : cluster.nodes()) {

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.RaftAdmin;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -33,7 +34,9 @@ final class CalmStrangers implements CalmListener {
     int mine = ++phase;
     for (SimulatedNode node : cluster.nodes()) {
       int slot = node.slot();
-      if (node.node() != null && cluster.protocol().foundings().staysOut(slot)) {
+      Membership members = cluster.protocol().members().committed();
+      boolean bearsAName = members != null && members.member(cluster.id(slot)) != null;
+      if (node.node() != null && bearsAName && cluster.protocol().foundings().staysOut(slot)) {
         simulation.world(now + MET_NANOS, slot, "operator", () -> add(slot, mine));
       }
     }

@@ -1,7 +1,5 @@
 package io.bowline.raft.testkit.cluster;
 
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.checks.GhostLog;
 import io.bowline.raft.testkit.checks.History;
@@ -55,8 +53,11 @@ public final class Cluster {
   private final List<SimulatedClient<?, ?>> clients = new ArrayList<>();
   private final List<SimulatedClient<?, ?>> neighbourClients = new ArrayList<>();
   private final int machines;
+
   private boolean healed;
   private final CalmPhases calm;
+
+  private final Operators operators;
   private @Nullable Listener listener;
 
   public Cluster(Simulation simulation, ClusterSettings settings, Served<?, ?> application) {
@@ -75,6 +76,7 @@ public final class Cluster {
     NodeBounds[] bounds =
         settings.nodes().stream().map(NodeSettings::bounds).toArray(NodeBounds[]::new);
     this.protocol = new ProtocolChecks(simulation, wire, bounds);
+    protocol.foundings().founders(settings.founders());
     protocol.sessions(new SessionModel(settings.group(), service.ghost()));
     this.calm = new CalmPhases(this, settings);
     network.observe(wire);
@@ -83,6 +85,8 @@ public final class Cluster {
     network.observe(new WireCosts(simulation, bounds));
     QuorumContact contact = new QuorumContact(simulation, protocol, bounds);
     network.observe(contact);
+
+    this.operators = new Operators(this, contact, bounds);
     service.readsAreConfirmedBy(contact);
     calm.holdToServing();
     if (SentBuffers.isOnIn(simulation)) {
@@ -90,15 +94,11 @@ public final class Cluster {
     }
     this.messageMarks = new MessageMarks(simulation.marks(), protocol, settings.nodes().size());
     network.observe(messageMarks);
-    List<Member> members = new ArrayList<>();
+    network.observers().directoriesAre(protocol.foundings()::directory);
     for (int slot = 0; slot < settings.nodes().size(); slot++) {
       network.listen(Names.address(slot), slot);
       network.listen(Names.alias(slot), slot);
-      members.add(Member.voter(id(slot), Names.address(slot)));
-    }
-    Membership initial = new Membership(members, settings.group());
-    for (int slot = 0; slot < settings.nodes().size(); slot++) {
-      nodes.add(new SimulatedNode(this, slot, settings.nodes().get(slot), initial));
+      nodes.add(new SimulatedNode(this, slot, settings.nodes().get(slot), settings.initial()));
     }
     if (settings.onlyCommands()) {
       history().questions().onlyCommands();
@@ -153,7 +153,12 @@ public final class Cluster {
     return protocol;
   }
 
-  /** How many nodes. */
+  /** Who changes its membership. */
+  public Operators operators() {
+    return operators;
+  }
+
+  /** How many machines are for nodes, members or not. */
   public int size() {
     return nodes.size();
   }
@@ -177,21 +182,14 @@ public final class Cluster {
   }
 
   public boolean has(NodeId id) {
-    for (int slot = 0; slot < nodes.size(); slot++) {
-      if (id(slot).equals(id)) {
-        return true;
-      }
-    }
-    return false;
+    return nodes.stream().anyMatch(node -> id(node.slot()).equals(id));
   }
 
   public int slot(NodeId id) {
-    for (int slot = 0; slot < nodes.size(); slot++) {
-      if (id(slot).equals(id)) {
-        return slot;
-      }
+    if (!has(id)) {
+      throw new IllegalArgumentException("no node " + id);
     }
-    throw new IllegalArgumentException("no node " + id);
+    return Names.slot(id);
   }
 
   /** Who led last, as the wire shows; negative if nobody has. */
@@ -210,6 +208,7 @@ public final class Cluster {
   private void census() {
     nodes.forEach(SimulatedNode::census);
     histories.forEach(History::census);
+    operators.checks().census();
     simulation.world(simulation.now() + CENSUS_NANOS, -1, "census", this::census);
   }
 

@@ -1,10 +1,14 @@
 package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.network.NetworkSettings;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * The parts of a cluster.
@@ -16,6 +20,7 @@ import java.util.List;
  * @param onlyCommands nobody asks a query: reads arm the timers that proposals need, and confirm
  *     what they wait for
  * @param neighbour each host serves a second group, with a load of its own
+ * @param spares so many of the last nodes found nothing: their machines wait for an operator
  */
 public record ClusterSettings(
     NetworkSettings network,
@@ -23,13 +28,55 @@ public record ClusterSettings(
     List<ClientSettings> clients,
     GroupSettings group,
     boolean onlyCommands,
-    boolean neighbour) {
-
-  /** Most voters that a run can have. */
+    boolean neighbour,
+    int spares) {
+  /** Most voters that a run can begin with. */
   public static final int MAX_NODES = 7;
 
   /** Most clients that a run can have. */
   public static final int MAX_CLIENTS = 16;
+
+  /** Of a group that all nodes found. */
+  public ClusterSettings(
+      NetworkSettings network,
+      List<NodeSettings> nodes,
+      List<ClientSettings> clients,
+      GroupSettings group,
+      boolean onlyCommands,
+      boolean neighbour) {
+    this(network, nodes, clients, group, onlyCommands, neighbour, 0);
+  }
+
+  /** How many of the first nodes found the group. */
+  public int founders() {
+    return nodes.size() - spares;
+  }
+
+  /** The list that each founder is given. */
+  Membership initial() {
+    return new Membership(
+        IntStream.range(0, founders())
+            .mapToObj(slot -> Member.voter(Names.id(slot), Names.address(slot)))
+            .toList(),
+        group);
+  }
+
+  /** The same with these machines behind the others. */
+  public ClusterSettings withSpares(List<NodeSettings> more) {
+    List<NodeSettings> all = new ArrayList<>(nodes);
+    all.addAll(more);
+    return new ClusterSettings(
+        network, all, clients, group, onlyCommands, neighbour, spares + more.size());
+  }
+
+  /** The same with one to three spare machines, in one seed of three. */
+  public ClusterSettings withDrawnSpares(Prng random, int commandBytes) {
+    List<NodeSettings> more = new ArrayList<>();
+    for (int left = random.nextInt(3) == 0 ? 1 + random.nextInt(3) : 0; left > 0; left--) {
+      more.add(NodeSettings.draw(random, commandBytes));
+    }
+    return withSpares(more);
+  }
 
   /** Without faults of its own, for tests that strike themselves. */
   public static ClusterSettings calm(int nodes, int clients) {
@@ -73,7 +120,7 @@ public record ClusterSettings(
   }
 
   /** So few, so short-lived and with so little room that clients lose theirs. */
-  private static GroupSettings tightSessions(Prng random) {
+  static GroupSettings tightSessions(Prng random) {
     GroupSettings usual = GroupSettings.defaults();
     return new GroupSettings(
         random.logUniform(2_000_000_000L, 60_000_000_000L),

@@ -22,7 +22,9 @@ public final class DeathMarks {
     for (SimulatedNode node : cluster.nodes()) {
       up += node.isUp() ? 1 : 0;
     }
-    marks.hitIf(up < cluster.size() / 2 + 1, NodeMark.QUORUM_DOWN);
+    marks.hitIf(
+        !cluster.protocol().foundings().isQuorum(other -> cluster.node(other).isUp()),
+        NodeMark.QUORUM_DOWN);
     marks.hitIf(up == 0, NodeMark.ALL_DOWN);
   }
 

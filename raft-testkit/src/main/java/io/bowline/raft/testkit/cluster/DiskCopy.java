@@ -1,10 +1,14 @@
 package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.model.Ballot;
+import io.bowline.raft.storage.directory.Renewal;
 import io.bowline.raft.testkit.checks.DurableGhost;
 import io.bowline.raft.testkit.checks.TermRuns;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A disk that may be put into a machine, and what the checks know of it.
@@ -33,6 +37,24 @@ public record DiskCopy(SimulatedDisk disk, TermRuns log, Ballot vote) {
     return new DiskCopy(of(cluster, slot).disk(), new TermRuns(), Ballot.NONE);
   }
 
+  /**
+   * That machine's directory under a new incarnation, with its log (identity 16); null if its
+   * process is in a write, or the directory is none that can be renewed.
+   */
+  static @Nullable DiskCopy renewed(Cluster cluster, int slot, Prng random) {
+    DurableGhost durable = cluster.protocol().node(slot).durable();
+    if (cluster.node(slot).node() == null || !durable.rests()) {
+      return null;
+    }
+    DiskCopy copy = of(cluster, slot);
+    try {
+      Renewal.renew(copy.disk().process(), Names.DIRECTORY, random);
+    } catch (IOException refused) {
+      return null;
+    }
+    return new DiskCopy(copy.disk(), copy.log(), new Ballot(copy.log().lastTerm(), null));
+  }
+
   /** Nothing. */
   public static DiskCopy empty() {
     SimulatedDisk empty = new SimulatedDisk(new Prng(0), SimulatedDisk.FORCE_AT_ONCE);
@@ -44,6 +66,7 @@ public record DiskCopy(SimulatedDisk disk, TermRuns log, Ballot vote) {
     put(cluster, slot);
     cluster.protocol().replaced(slot);
     cluster.protocol().spoilt(slot);
+    cluster.node(slot).script().hasAnotherDisk();
   }
 
   /** The same before anybody was promised anything: nothing is lost. */

@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.cluster;
 
+import io.bowline.raft.model.GroupSettings;
 import java.util.Locale;
 
 /**
@@ -55,7 +56,9 @@ public record LivenessBound(
       calls = Math.max(calls, client.timeoutNanos());
     }
     int lives = cluster.clients().stream().mapToInt(SimulatedClient::lives).sum();
-    boolean tight = settings.group().maxSessions() < SESSIONS_A_LIFE * lives;
+    long sessions =
+        cluster.protocol().members().least(settings.group(), GroupSettings::maxSessions);
+    boolean tight = sessions < SESSIONS_A_LIFE * (long) lives;
     long session = tight ? SESSION_NANOS : 0;
     long roundTrip = 3 * forces + 10_000_000L * settings.nodes().size();
     return new LivenessBound(

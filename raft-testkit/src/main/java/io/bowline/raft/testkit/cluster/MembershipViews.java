@@ -2,13 +2,19 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Member.Role;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +34,7 @@ final class MembershipViews {
   /** Of a group at rest; {@code whole} are the slots of the nodes that are healed. */
   void require(List<Integer> whole) {
     Map<Integer, CompletableFuture<NodeStatus>> asked = new TreeMap<>();
-    for (int slot : whole) {
+    for (int slot : Stream.concat(whole.stream(), removed(whole).stream()).toList()) {
       RaftNode<?, ?> node = cluster.node(slot).node();
       if (node != null) {
         simulation.run(() -> asked.put(slot, node.status()));
@@ -38,20 +44,66 @@ final class MembershipViews {
     asked.forEach(
         (slot, answer) -> {
           NodeStatus status = answer.getNow(null);
-          if (status != null && status.haltedBecause() == null) {
+          if (status == null || status.haltedBecause() != null) {
+            return;
+          }
+          if (whole.contains(slot)) {
             cluster.node(slot).withProcess(process -> require(slot, status, process));
+          } else {
+            requireTold(slot, status);
           }
         });
   }
 
+  /** Those that were removed, are whole, and know the address of a member that was healed. */
+  private List<Integer> removed(List<Integer> whole) {
+    Predicate<Member> tells = member -> whole.contains(Names.slot(member.id()));
+    return cluster.nodes().stream()
+        .filter(
+            node ->
+                removedAt(node.slot()) > 0
+                    && !cluster.protocol().isSpoilt(node.slot())
+                    && !node.standstill().isOn())
+        .filter(node -> cluster.protocol().foundings().isComplete(node.slot()))
+        .filter(
+            node ->
+                Objects.requireNonNull(node.checks().effective()).members().stream()
+                    .anyMatch(tells))
+        .map(SimulatedNode::slot)
+        .toList();
+  }
+
+  private long removedAt(int slot) {
+    return cluster.protocol().foundings().removedAt(slot);
+  }
+
+  private void requireTold(int slot, NodeStatus status) {
+    if (status.removedAt().orElse(0) != removedAt(slot)) {
+      throw simulation.failure(
+          "REMOVED_IS_TOLD",
+          cluster.id(slot)
+              + " was removed at "
+              + removedAt(slot)
+              + ", and says "
+              + status.removedAt());
+    }
+  }
+
   private void require(int slot, NodeStatus status, NodeProcess process) {
-    Membership written = cluster.node(slot).checks().effective();
-    Membership inForce = written == null ? cluster.protocol().members().committed() : written;
+    Membership inForce = cluster.node(slot).checks().effective();
     if (inForce == null) {
       return;
     }
     Map<NodeId, String> addresses = new TreeMap<>();
-    inForce.members().forEach(member -> addresses.put(member.id(), member.address()));
+    // of two directories of one id the one that comes
+    inForce
+        .members()
+        .forEach(
+            member ->
+                addresses.merge(
+                    member.id(),
+                    member.address(),
+                    (first, next) -> member.role() == Role.LEARNER ? next : first));
     addresses.remove(cluster.id(slot));
     requireSame(slot, "goes by", status.membership(), inForce);
     requireSame(slot, "has told its listener", process.toldMembership(), inForce);

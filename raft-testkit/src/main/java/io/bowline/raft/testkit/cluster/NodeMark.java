@@ -16,12 +16,6 @@ public enum NodeMark implements Mark {
   LEADER_PAUSED_PAST_ITS_TERM(FaultArea.NODE),
   /** The leader was closed in order. */
   LEADER_CLOSED(FaultArea.OPERATOR),
-  /** A voter became a learner. */
-  DEMOTED(FaultArea.OPERATOR),
-  /** The leader became a learner, and another one led. */
-  LEADER_DEMOTED(FaultArea.OPERATOR),
-  /** A learner became a voter. */
-  PROMOTED(FaultArea.OPERATOR),
   /** An operator was refused who wanted to add another directory under a member's id. */
   STRANGER_REFUSED(FaultArea.DISK, FaultArea.CALM),
   /** A leader's clock stood while its process ran on. */

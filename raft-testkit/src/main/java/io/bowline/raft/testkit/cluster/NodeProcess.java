@@ -100,7 +100,8 @@ final class NodeProcess {
   void open(Membership initial, Prng random) throws RaftException {
     int slot = machine.slot();
     NodeSettings settings = machine.settings();
-    Service<?, ?> neighbour = cluster.neighbour();
+    Service<?, ?> neighbour =
+        slot < cluster.protocol().foundings().founders() ? cluster.neighbour() : null;
     SimulatedEnvironment world =
         new SimulatedEnvironment(
             cluster.simulation(),

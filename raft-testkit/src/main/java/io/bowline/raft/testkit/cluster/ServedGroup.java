@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.cluster;
 
+import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
@@ -9,6 +10,7 @@ import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.testkit.checks.MemberMark;
 import io.bowline.raft.testkit.checks.Service;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.service.ForeignCodec;
@@ -39,6 +41,7 @@ public final class ServedGroup<C, R> {
   private final Embedder<C, R> embedder;
   private final CalmCaller<C, R> calmCaller;
   private final Service<C, R> service;
+  private final boolean wasRemoved;
   private boolean halted;
   private @Nullable Membership toldMembership;
 
@@ -59,8 +62,9 @@ public final class ServedGroup<C, R> {
     this.life = life;
     this.foreign = machine.foreign();
     this.isFirst = service == cluster.service();
+    this.wasRemoved = cluster.protocol().foundings().removedAt(machine.slot()) > 0;
     this.applied = WatchedMachine.of(cluster, service, machine.slot(), foreign);
-    this.node =
+    GroupBuilder<C, R> group =
         host.group(service.group(), applied)
             .commands(ForeignCodec.ofCommands(service.commands(), foreign))
             .replies(ForeignCodec.ofReplies(service.application().replies(), foreign))
@@ -68,8 +72,9 @@ public final class ServedGroup<C, R> {
             .config(config(machine.settings()))
             .snapshots(
                 SnapshotConfig.defaults().withEveryLogBytes(machine.settings().snapshotLogBytes()))
-            .listener(new Watch())
-            .bootstrapOrResume(initial);
+            .listener(new Watch());
+    this.node =
+        isFirst ? machine.script().open(group, place, initial) : group.bootstrapOrResume(initial);
     this.embedder = new Embedder<>(service, machine.slot(), life, node, random, foreign);
     embedder.begin(machine.settings().embedderNanos());
     this.calmCaller =
@@ -126,8 +131,8 @@ public final class ServedGroup<C, R> {
     service.history().requireAllTold(machine.slot());
   }
 
-  private static RaftConfig config(NodeSettings settings) {
-    return RaftConfig.builder()
+  private RaftConfig config(NodeSettings settings) {
+    return (isFirst ? cluster.operators().config() : RaftConfig.builder())
         .heartbeatInterval(Duration.ofNanos(settings.heartbeatNanos()))
         .electionTimeout(Duration.ofNanos(settings.electionTimeoutNanos()))
         .maxBatchBytes(settings.maxBatchBytes())
@@ -172,6 +177,15 @@ public final class ServedGroup<C, R> {
     @Override
     public void membershipChanged(Membership membership) {
       toldMembership = membership;
+      foreign.called(Seam.LISTENER);
+    }
+
+    @Override
+    public void removed(long index) {
+      if (isFirst && !life.isDead()) {
+        cluster.operators().checks().removed(machine.slot(), index);
+        cluster.simulation().marks().hitIf(wasRemoved, MemberMark.TOLD_OF_REMOVAL_AFTER_START);
+      }
       foreign.called(Seam.LISTENER);
     }
 

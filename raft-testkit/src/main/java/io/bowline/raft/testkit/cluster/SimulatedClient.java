@@ -160,9 +160,24 @@ public final class SimulatedClient<C, R> {
                 history.returned(call, outcome, thrown);
                 // one that is refused for want of room has ended before it returns
                 if (!isFull && random.chance(settings.inCallbacks())) {
-                  ask(mine);
+                  askInCallback(mine);
                 }
               }
             });
+  }
+
+  /** A future would keep to itself what the application throws when it is asked for a question. */
+  private void askInCallback(Life mine) {
+    try {
+      ask(mine);
+    } catch (RuntimeException thrown) {
+      simulation.world(
+          simulation.now(),
+          slot,
+          "has thrown",
+          () -> {
+            throw thrown;
+          });
+    }
   }
 }

@@ -34,15 +34,14 @@ public final class SimulatedNode {
   private final StorageOptions options;
   private final ForeignCode foreignCode;
   private final ArmedDeath armed;
+  private final StartScript script;
   private @Nullable NodeProcess process;
   private @Nullable NodeEnding ending;
   private int lives;
   private boolean startsAgain;
   private long notBefore;
   private long failuresBefore;
-  private boolean retired;
-  private boolean oldCopy;
-  private boolean foreign;
+
   private boolean healed;
   private long endedAt;
   private long startedAt;
@@ -63,6 +62,7 @@ public final class SimulatedNode {
         new SimulatedClock(
             random.split("clock").nextLong(1L << 50), settings.clockPartsPerMillion());
     this.options = new StorageOptions(settings.segmentBytes(), settings.blockAlignment());
+    this.script = new StartScript(cluster, slot);
     this.armed = new ArmedDeath(cluster, this);
     this.foreignCode = new ForeignCode(simulation);
     this.checks = new StorageChecks(simulation, cluster.protocol(), disk, slot);
@@ -130,7 +130,7 @@ public final class SimulatedNode {
   /** Starts a process unless one runs. */
   public void start() {
     startsAgain = ending != null;
-    if (isUp() || retired) {
+    if (isUp() || !script.starts()) {
       return;
     }
     if (lives == 0 && simulation.now() < notBefore) {
@@ -192,7 +192,7 @@ public final class SimulatedNode {
       if (fresh.life().number() > 1) {
         checks.requireDurableRecovery(Names.DIRECTORY, options);
       }
-      if (foreign) {
+      if (script.isForeign) {
         throw simulation.failure("CLONE_ACCEPTED", cluster.id(slot) + " started on a foreign disk");
       }
       tell("started");
@@ -336,12 +336,12 @@ public final class SimulatedNode {
 
   /** It ends, and is never started again. */
   void retire() {
-    retired = true;
+    script.isRetired = true;
     crash();
   }
 
   public boolean isRetired() {
-    return retired;
+    return script.isRetired;
   }
 
   /**
@@ -349,17 +349,17 @@ public final class SimulatedNode {
    * that has not may follow it. Nothing but its operator ends that.
    */
   public void hasAnOldCopy() {
-    oldCopy = true;
+    script.isOldCopy = true;
+  }
+
+  /** How its process opens the group. */
+  public StartScript script() {
+    return script;
   }
 
   /** Its first start comes at that time, or later. */
   public void startsNotBefore(long time) {
     notBefore = time;
-  }
-
-  /** Its disk says that it is somebody else's. */
-  public void mustNotStart() {
-    foreign = true;
   }
 
   /** At the end: all that is committed stands on its disk, as a start would read it. */
@@ -372,7 +372,7 @@ public final class SimulatedNode {
   void heal() {
     healed = true;
     makeWhole();
-    if (oldCopy) {
+    if (script.isOldCopy) {
       retire();
     }
   }

@@ -63,6 +63,7 @@ sealed interface DamageFault extends Fault {
         return () -> {};
       }
       DiskCopy copy = DiskCopy.of(cluster, slot);
+      int installations = machine.script().installations();
       Simulation simulation = cluster.simulation();
       for (int step = 1; step <= 4; step++) {
         boolean up = step % 2 == 0;
@@ -82,6 +83,7 @@ sealed interface DamageFault extends Fault {
         boolean safe =
             cluster.maySpoil(slot)
                 && !durable.isDown()
+                && machine.script().installations() == installations
                 && copy.vote().equals(durable.ballot())
                 && cluster.protocol().budget().othersHoldAllOf(slot);
         if (safe) {
@@ -100,14 +102,16 @@ sealed interface DamageFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      if (!cluster.maySpoil(slot) || node.equals(other)) {
+      if (!cluster.maySpoil(slot)
+          || node.equals(other)
+          || !cluster.protocol().foundings().isComplete(cluster.slot(other))) {
         return () -> {};
       }
       DiskCopy copy = DiskCopy.ofAnother(cluster, cluster.slot(other));
       cluster.powerCut(slot, 1);
       cluster.simulation().marks().hit(FaultMark.DISK_CLONED);
       copy.into(cluster, slot);
-      cluster.node(slot).mustNotStart();
+      cluster.node(slot).script().mustNotStart();
       return () -> cluster.restart(slot);
     }
   }

@@ -5,6 +5,7 @@ import io.bowline.raft.testkit.checks.DurableGhost;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.DiskCopy;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
+import io.bowline.raft.testkit.cluster.StartScript;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Simulation;
 
@@ -57,7 +58,13 @@ public sealed interface DirectoryFault extends Fault {
       DiskCopy copy = running ? DiskCopy.asSeen(cluster, slot) : DiskCopy.of(cluster, slot);
       int before = cluster.node(slot).lives();
       startAgainAndAgain(cluster, slot);
-      return () -> putBack(cluster, slot, copy, before);
+      StartScript script = cluster.node(slot).script();
+      int installations = script.installations();
+      return () -> {
+        if (script.installations() == installations) {
+          putBack(cluster, slot, copy, before);
+        }
+      };
     }
 
     private void startAgainAndAgain(Cluster cluster, int slot) {
@@ -109,6 +116,7 @@ public sealed interface DirectoryFault extends Fault {
       cluster.powerCut(slot, 1);
       SimulatedNode machine = cluster.node(slot);
       DiskCopy own = DiskCopy.of(cluster, slot);
+      int installations = machine.script().installations();
       DiskCopy.empty().into(cluster, slot);
       cluster.restart(slot);
       Simulation simulation = cluster.simulation();
@@ -121,7 +129,8 @@ public sealed interface DirectoryFault extends Fault {
                   .calm()
                   .afterwards(
                       () -> {
-                        if (cluster.isHealed()) {
+                        if (cluster.isHealed()
+                            || machine.script().installations() != installations) {
                           return;
                         }
                         machine.powerCut(1);

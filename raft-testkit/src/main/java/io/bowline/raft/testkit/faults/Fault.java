@@ -16,6 +16,7 @@ public sealed interface Fault
         ClockFault,
         ClientFault,
         OperatorFault,
+        MemberFault,
         ForeignFault,
         SnapshotFault,
         DirectoryFault,

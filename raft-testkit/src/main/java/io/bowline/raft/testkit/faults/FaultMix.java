@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.List;
@@ -18,7 +19,7 @@ final class FaultMix {
   private static final long MILLI = 1_000_000L;
 
   /** Longer than any run: such a fault ends when everything is healed. */
-  private static final long WHOLE_RUN = 3_600 * SECOND;
+  static final long WHOLE_RUN = 3_600 * SECOND;
 
   private final Simulation simulation;
   private final Cluster cluster;
@@ -44,10 +45,7 @@ final class FaultMix {
     new ForeignMix(this, simulation.random("foreign code")).begin();
     new SnapshotMix(this, simulation.random("snapshots")).begin();
     new TimingMix(this, nemesis, simulation.random("timing")).begin();
-    Prng members = simulation.random("members");
-    long mean = members.logUniform(3 * SECOND, 15 * SECOND);
-    plague(members.nextInt(3) == 0, mean, () -> new OperatorFault.Demote(anyNode()), 0.5, 10);
-    plague(members.nextInt(4) == 0, mean, () -> new OperatorFault.LoneMove(other()), 3, 8);
+    new MemberMix(this, nemesis, cluster, simulation.random("members")).begin();
   }
 
   private boolean oneIn(int seeds) {
@@ -205,7 +203,9 @@ final class FaultMix {
   }
 
   private NodeId other() {
-    return cluster.id(random.nextInt(cluster.size()));
+    List<SimulatedNode> used =
+        cluster.nodes().stream().filter(node -> node.script().isInstalled()).toList();
+    return cluster.id(used.get(random.nextInt(used.size())).slot());
   }
 
   private Fault partition() {

@@ -39,7 +39,7 @@ final class FoundingMix {
 
   /** One of them, or several, or all but one. */
   private void startLate() {
-    for (int slot = 0; slot < cluster.size(); slot++) {
+    for (int slot = 0; slot < cluster.protocol().foundings().founders(); slot++) {
       if (random.nextInt(3) == 0) {
         long late = random.logUniform(SECOND / 10, 15 * SECOND);
         nemesis.strike(new DirectoryFault.StartsLate(cluster.id(slot), late), late);

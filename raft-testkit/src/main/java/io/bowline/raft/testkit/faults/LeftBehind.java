@@ -2,7 +2,6 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.Cluster;
-import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Set;
 import java.util.TreeSet;
@@ -33,16 +32,12 @@ final class LeftBehind {
 
   /** Whether the group goes on without that node, of which no other one is left behind now. */
   private static boolean isPossible(Cluster cluster, int slot) {
-    int others = 0;
-    for (SimulatedNode node : cluster.nodes()) {
-      if (node.slot() != slot && node.isUp()) {
-        others++;
-      }
-      if (node.armed().awaitsTransfer()) {
-        return false;
-      }
-    }
-    return others > cluster.size() / 2;
+    return cluster.nodes().stream().noneMatch(node -> node.armed().awaitsTransfer())
+        && !cluster.protocol().foundings().staysOut(slot)
+        && cluster
+            .protocol()
+            .foundings()
+            .isQuorum(other -> other != slot && cluster.node(other).isUp());
   }
 
   /**

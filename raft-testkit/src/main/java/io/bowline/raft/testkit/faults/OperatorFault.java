@@ -1,16 +1,18 @@
 package io.bowline.raft.testkit.faults;
 
-import io.bowline.raft.RaftAdmin;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.checks.NamedMembers;
+import io.bowline.raft.testkit.checks.Wish;
 import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.cluster.Errand;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
-import io.bowline.raft.testkit.cluster.VoterWish;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
+import java.util.List;
 
 /** The steps of an operator, each correct, and at the wrong moment. */
 public sealed interface OperatorFault extends Fault {
@@ -36,7 +38,21 @@ public sealed interface OperatorFault extends Fault {
   record Demote(NodeId node) implements OperatorFault {
     @Override
     public Runnable strike(Cluster cluster) {
-      return VoterWish.demote(cluster, cluster.slot(node));
+      Duration patience = Duration.ofSeconds(1);
+      Errand demotion = cluster.operators().ask(List.of(new MemberChange.Demote(node)), patience);
+      Runnable back =
+          () -> {
+            if (!cluster.isHealed()) {
+              cluster.operators().ask(List.of(new MemberChange.Promote(node)), patience);
+            }
+          };
+      return () -> {
+        if (demotion != null && demotion.isEnded()) {
+          back.run();
+        } else if (demotion != null) {
+          demotion.then(outcome -> back.run());
+        }
+      };
     }
   }
 
@@ -49,18 +65,16 @@ public sealed interface OperatorFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int old = cluster.leaderSlot();
       RaftNode<?, ?> leader = old < 0 ? null : cluster.node(old).node();
-      if (leader == null || cluster.size() < 3) {
+      NamedMembers.Committed read = cluster.operators().read();
+      if (leader == null || read == null || cluster.size() < 3) {
         return () -> {};
       }
       Storm storm = new Storm(cluster, old);
       storm.cutFromAll(true);
-      RaftAdmin admin = leader.admin().forced().within(Duration.ofMillis(500));
-      cluster
-          .simulation()
-          .run(
-              () -> {
-                CompletableFuture<?> unused = admin.move(node, Names.alias(cluster.slot(node)));
-              });
+      List<MemberChange> move =
+          List.of(new MemberChange.Move(node, Names.alias(cluster.slot(node))));
+      Wish wish = new Wish(move, read.membership(), read.index(), true, cluster.simulation().now());
+      cluster.operators().ask(wish, Duration.ofMillis(500)).askOnce();
       storm.look(() -> cluster.leaderSlot() != old, storm::end);
       return storm::end;
     }

@@ -3,18 +3,34 @@ package io.bowline.raft.testkit.network;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Names;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Those who look on at what the machines of one group say; the neighbours are checked by what their
  * clients see.
  */
-final class Observers {
+public final class Observers {
   private final List<SimulatedNetwork.Observer> all = new ArrayList<>();
+
+  private IntFunction<@Nullable Peer> directories = slot -> null;
+
+  /** Says which directory is on each machine: what is sent to another one of its id is not seen. */
+  public void directoriesAre(IntFunction<@Nullable Peer> known) {
+    directories = known;
+  }
+
+  /** A leader speaks to two directories of one id while one takes the other's place. */
+  boolean isGone(int slot, Peer directory) {
+    Peer there = directories.apply(slot);
+    return there != null && !there.equals(directory);
+  }
 
   void add(SimulatedNetwork.Observer observer) {
     all.add(observer);

@@ -343,7 +343,7 @@ public final class SimulatedNetwork {
   }
 
   /** Who looks on. */
-  Observers observers() {
+  public Observers observers() {
     return observers;
   }
 

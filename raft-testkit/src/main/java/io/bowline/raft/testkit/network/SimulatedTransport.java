@@ -4,8 +4,8 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.testkit.simulation.Event;
 import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.ProcessDied;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.transport.GroupWord;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The transport of one node in one of its lives, over the {@link SimulatedNetwork}. */
 final class SimulatedTransport implements Transport {
-  private static final long REDIAL_NANOS = 200_000_000;
+  static final long REDIAL_NANOS = 200_000_000;
 
   /** Where a message to a directory leaves. */
   private record Route(GroupId group, Peer peer, boolean dialled, boolean forEntries) {}
@@ -33,7 +33,7 @@ final class SimulatedTransport implements Transport {
   private final String address;
   private final Set<GroupId> groups = new LinkedHashSet<>();
   private final AddressBook peers = new AddressBook();
-  private final Map<NodeId, Link> links = new LinkedHashMap<>();
+  private final Map<NodeId, Dialler> links = new LinkedHashMap<>();
   private final List<Connection> accepted = new ArrayList<>();
   private final Map<Route, SimulatedLink> routes = new LinkedHashMap<>();
   private @Nullable LocalNode local;
@@ -93,7 +93,7 @@ final class SimulatedTransport implements Transport {
   @Override
   public void openGroup(GroupId group) {
     groups.add(group);
-    for (Link link : List.copyOf(links.values())) {
+    for (Dialler link : List.copyOf(links.values())) {
       link.open(group);
     }
     for (Connection connection : List.copyOf(accepted)) {
@@ -105,7 +105,7 @@ final class SimulatedTransport implements Transport {
   public void closeGroup(GroupId group) {
     groups.remove(group);
     peers.remove(group);
-    for (Link link : List.copyOf(links.values())) {
+    for (Dialler link : List.copyOf(links.values())) {
       link.forget(group);
     }
     for (Connection connection : List.copyOf(accepted)) {
@@ -115,12 +115,28 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public void peers(GroupId group, Map<NodeId, List<String>> addresses) {
+    Set<NodeId> before = peers.first(group).keySet();
     peers.put(group, addresses);
+    before.stream().filter(peer -> !addresses.containsKey(peer)).forEach(peer -> drop(group, peer));
     for (Map.Entry<NodeId, List<String>> peer : addresses.entrySet()) {
-      if (!peer.getKey().equals(local().node())) {
-        links.computeIfAbsent(peer.getKey(), Link::new).open(group);
+      if (!peer.getKey().equals(local().node()) && !before.contains(peer.getKey())) {
+        links.computeIfAbsent(peer.getKey(), id -> new Dialler(this, network, id)).open(group);
       }
     }
+  }
+
+  private void drop(GroupId group, NodeId peer) {
+    Dialler link = links.get(peer);
+    if (link != null && peers.of(peer).isEmpty()) {
+      links.remove(peer);
+      link.hangUp();
+    } else if (link != null) {
+      link.forget(group);
+    }
+  }
+
+  List<GroupId> groups() {
+    return List.copyOf(groups);
   }
 
   AddressBook book() {
@@ -133,7 +149,7 @@ final class SimulatedTransport implements Transport {
       return false;
     }
     SimulatedLink link = routes.get(new Route(group, to, !isReply(message), isOfEntries(message)));
-    Integer slot = slotOf(to.id());
+    Integer slot = slotOf(to);
     if (slot != null) {
       network.counts().sent++;
       network.observers().sent(group, slot(), slot, message);
@@ -145,10 +161,11 @@ final class SimulatedTransport implements Transport {
     return taken;
   }
 
-  /** By where it was meant to be from the beginning. */
-  private @Nullable Integer slotOf(NodeId node) {
-    List<String> places = peers.of(node);
-    return places.isEmpty() ? null : network.slotOf(places.get(0));
+  /** Its machine, if it is still there. Who is answered may be in no list of addresses. */
+  private @Nullable Integer slotOf(Peer directory) {
+    List<String> places = peers.of(directory.id());
+    Integer slot = network.slotOf(places.isEmpty() ? Names.address(directory.id()) : places.get(0));
+    return slot == null || network.observers().isGone(slot, directory) ? null : slot;
   }
 
   /** By the name, so that a new message type needs nothing here. */
@@ -254,134 +271,9 @@ final class SimulatedTransport implements Transport {
 
   void lost(Connection connection) {
     accepted.remove(connection);
-    for (Link link : links.values()) {
+    for (Dialler link : links.values()) {
       if (!isGone()) {
         link.lost(connection);
-      }
-    }
-  }
-
-  /** This node's two connections to one peer: dials again whenever one is down. */
-  private final class Link {
-    private final NodeId peer;
-    private @Nullable Connection control;
-    private @Nullable Connection entries;
-    private int attempts;
-
-    Link(NodeId peer) {
-      this.peer = peer;
-      dialAfter(0, false);
-      dialAfter(0, true);
-    }
-
-    private @Nullable Connection connection(boolean forEntries) {
-      return forEntries ? entries : control;
-    }
-
-    /** Where it is tried now: an attempt that failed tries the next place. */
-    private @Nullable Integer slotToDial() {
-      List<String> places = peers.of(peer);
-      return places.isEmpty() ? null : network.slotOf(places.get(attempts % places.size()));
-    }
-
-    private void dialAfter(long backoff, boolean forEntries) {
-      Integer there = slotToDial();
-      long delay = there == null || there == slot() ? 0 : network.delay(slot(), there);
-      network
-          .simulation()
-          .at(
-              // a path that was slow may be fast by then
-              network.simulation().now() + backoff + Math.min(delay, REDIAL_NANOS),
-              new Event(Event.Kind.CONNECTION, life) {
-                @Override
-                public void happen() {
-                  dial(forEntries);
-                }
-
-                @Override
-                public String describe() {
-                  return "dials " + peer + (forEntries ? " for entries" : "");
-                }
-              });
-    }
-
-    private void dial(boolean forEntries) {
-      if (closed || connection(forEntries) != null) {
-        return;
-      }
-      SimulatedTransport other = reachable();
-      if (other == null) {
-        attempts++;
-        redial(forEntries);
-        return;
-      }
-      Connection made = new Connection(network, SimulatedTransport.this, other, forEntries);
-      if (forEntries) {
-        entries = made;
-      } else {
-        control = made;
-      }
-      network.made(made);
-      other.accept(made);
-      for (GroupId group : List.copyOf(groups)) {
-        if (peers.wants(group, peer)) {
-          made.open(group);
-        }
-      }
-    }
-
-    /** The node that listens there, if it is the one that is meant. */
-    private @Nullable SimulatedTransport reachable() {
-      Integer there = slotToDial();
-      if (there == null) {
-        return null;
-      }
-      SimulatedTransport other = network.endpoint(there);
-      boolean reached =
-          there != null
-              && other != null
-              && there != slot()
-              && !network.refuses(there)
-              && !network.isBlocked(slot(), there)
-              && !network.isBlocked(there, slot())
-              && other.local().cluster().equals(local().cluster())
-              && other.local().node().equals(peer);
-      return reached ? other : null;
-    }
-
-    /** Jittered, as every back-off. */
-    private void redial(boolean forEntries) {
-      dialAfter(REDIAL_NANOS / 8 + network.random().nextLong(REDIAL_NANOS), forEntries);
-    }
-
-    void open(GroupId group) {
-      if (!peers.wants(group, peer)) {
-        return;
-      }
-      for (boolean forEntries : new boolean[] {false, true}) {
-        Connection connection = connection(forEntries);
-        if (connection != null) {
-          connection.open(group);
-        }
-      }
-    }
-
-    void forget(GroupId group) {
-      for (boolean forEntries : new boolean[] {false, true}) {
-        Connection connection = connection(forEntries);
-        if (connection != null) {
-          connection.forget(SimulatedTransport.this, group);
-        }
-      }
-    }
-
-    void lost(Connection connection) {
-      if (connection == control) {
-        control = null;
-        redial(false);
-      } else if (connection == entries) {
-        entries = null;
-        redial(true);
       }
     }
   }

@@ -9,7 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -25,10 +27,10 @@ public final class RunPicture implements RunObserver {
 
   private static final String[] SCRIPTS = {"model.js", "layout.js", "draw.js", "input.js"};
 
-  private final int nodes;
+  private int nodes;
   private final int clients;
   private final int mostMessages;
-  private final Lane[] lanes;
+  private final List<Lane> lanes = new ArrayList<>();
   private final Map<Long, Arrow> open = new LinkedHashMap<>();
   private final ArrayDeque<Arrow> arrows = new ArrayDeque<>();
   private final Map<String, Integer> types = new LinkedHashMap<>();
@@ -81,16 +83,22 @@ public final class RunPicture implements RunObserver {
 
   /** The same with another bound on the messages that are kept. */
   public RunPicture(int nodes, int clients, int mostMessages) {
-    this.nodes = nodes;
+
     this.clients = clients;
     this.mostMessages = mostMessages;
-    this.lanes = new Lane[nodes];
-    for (int i = 0; i < nodes; i++) {
-      lanes[i] = new Lane();
-    }
+    machines(nodes);
   }
 
   // ---- what it sees
+
+  @Override
+  public void machines(int count) {
+    nodes = count;
+    lanes.clear();
+    for (int i = 0; i < count; i++) {
+      lanes.add(new Lane());
+    }
+  }
 
   @Override
   public void message(long id, long sentNanos, int from, int to, String type, String text) {
@@ -194,7 +202,7 @@ public final class RunPicture implements RunObserver {
   /** A client's lane shows its calls only. */
   private @Nullable Lane lane(long atNanos, int slot) {
     seen(atNanos);
-    return slot >= 0 && slot < nodes ? lanes[slot] : null;
+    return slot >= 0 && slot < nodes ? lanes.get(slot) : null;
   }
 
   private void seen(long atNanos) {

@@ -28,11 +28,21 @@ public final class Names {
 
   /** Where it listens. */
   public static String address(int slot) {
-    return id(slot) + ":7000";
+    return address(id(slot));
+  }
+
+  /** Where that node listens. */
+  public static String address(NodeId id) {
+    return id + ":7000";
   }
 
   /** Another name of the same place, to which an operator may move it. */
   public static String alias(int slot) {
     return id(slot) + ".moved:7000";
+  }
+
+  /** The slot of that node. */
+  public static int slot(NodeId id) {
+    return Integer.parseInt(id.value(), 1, id.value().length(), 10) - 1;
   }
 }

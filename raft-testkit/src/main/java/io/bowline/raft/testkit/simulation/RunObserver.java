@@ -10,6 +10,9 @@ public interface RunObserver {
   /** Sees nothing, and costs nothing. */
   RunObserver NONE = new RunObserver() {};
 
+  /** Before all else: so many machines are for nodes, spare ones included. */
+  default void machines(int nodes) {}
+
   /**
    * A message was handed to the network.
    *

@@ -1,0 +1,169 @@
+package io.bowline.raft.testkit.cluster;
+
+import io.bowline.raft.RaftConfig;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.testkit.checks.ChangeChecks;
+import io.bowline.raft.testkit.checks.Majorities;
+import io.bowline.raft.testkit.checks.NamedMembers;
+import io.bowline.raft.testkit.checks.NodeBounds;
+import io.bowline.raft.testkit.checks.ProtocolChecks;
+import io.bowline.raft.testkit.checks.QuorumContact;
+import io.bowline.raft.testkit.checks.Wish;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Those who change the membership of a run. They may ask for anything at any time, but for what
+ * would leave the group without a majority of whole disks: from that only a recovery leads back.
+ */
+public final class Operators {
+  private static final int MOST_AT_ONCE = 3;
+
+  private final Cluster cluster;
+  private final ProtocolChecks protocol;
+  private final List<Errand> errands = new ArrayList<>();
+  private final QuorumContact contact;
+  private final ChangeChecks checks;
+  private boolean haveWorked;
+  private boolean preVote = true;
+  private boolean checkQuorum = true;
+
+  Operators(Cluster cluster, QuorumContact contact, NodeBounds[] bounds) {
+    this.checks = new ChangeChecks(cluster.simulation(), cluster.protocol(), contact, bounds);
+    this.contact = contact;
+    this.cluster = cluster;
+    this.protocol = cluster.protocol();
+    protocol
+        .budget()
+        .plannedBy(() -> alive().stream().map(errand -> errand.wish().plan()).toList());
+  }
+
+  private List<Errand> alive() {
+    errands.removeIf(errand -> !errand.mayHappen());
+    return errands;
+  }
+
+  /** What changes of the membership are held to. */
+  public ChangeChecks checks() {
+    return checks;
+  }
+
+  /** How nodes are configured from their next start on. */
+  public void configure(boolean withPreVote, boolean withCheckQuorum) {
+    preVote = withPreVote;
+    checkQuorum = withCheckQuorum;
+    if (!withCheckQuorum) {
+      contact.leadersMayLeadOn();
+    }
+  }
+
+  RaftConfig.Builder config() {
+    return RaftConfig.builder().preVote(preVote).checkQuorum(checkQuorum);
+  }
+
+  /** Whether any of them has ever asked for something. */
+  public boolean haveWorked() {
+    return haveWorked;
+  }
+
+  /** Whether nobody waits, and the membership stays as it is unless somebody asks. */
+  public boolean rest() {
+    return errands.stream().allMatch(Errand::isEnded) && protocol.members().rests();
+  }
+
+  /** Whether no leader may still do what it was asked for, either. */
+  public boolean areDone() {
+    return alive().isEmpty() && rest();
+  }
+
+  /** The newest membership that is committed; null while nobody may ask for another one. */
+  public NamedMembers.@Nullable Committed read() {
+    List<NamedMembers.Committed> history = protocol.members().history();
+    boolean isBusy = errands.stream().filter(errand -> !errand.isEnded()).count() >= MOST_AT_ONCE;
+    return history.isEmpty() || isBusy ? null : history.get(history.size() - 1);
+  }
+
+  /** Whether that machine may get an empty disk: nothing names it, and nobody needs it. */
+  public boolean isFree(int slot) {
+    NodeId id = cluster.id(slot);
+    return mayBeEmptied(slot)
+        && protocol.budget().possible().stream()
+            .allMatch(membership -> membership.member(id) == null);
+  }
+
+  /** Whether its directory of now is needed by nobody, whatever an earlier one of its id is. */
+  boolean mayBeEmptied(int slot) {
+    Peer directory = protocol.foundings().directory(slot);
+    boolean isNamed =
+        directory != null
+            && !protocol.isSpoilt(slot)
+            && protocol.budget().possible().stream()
+                .anyMatch(membership -> membership.names(directory));
+    return !isNamed
+        && (cluster.neighbour() == null || slot >= cluster.protocol().foundings().founders())
+        && alive().stream().noneMatch(errand -> errand.wish().adds(cluster.id(slot)));
+  }
+
+  /**
+   * Whether a majority of the voters behind it is whole. What a wish without an index leads to is
+   * known only while it is the only one.
+   */
+  public boolean mayAsk(Wish wish) {
+    boolean isUnknown =
+        alive().stream()
+                .map(Errand::wish)
+                .anyMatch(other -> other.readIndex() < 0 && other.concernsVoters())
+            || (wish.readIndex() < 0 && !areDone());
+    return !wish.concernsVoters()
+        || (!isUnknown && Majorities.agree(wish.plan(), voter -> isWhole(voter)));
+  }
+
+  /** One whose snapshots were damaged may need a leader to have a state again. */
+  private boolean isWhole(Member voter) {
+    return !protocol.budget().isLost(voter)
+        && cluster.node(Names.slot(voter.id())).disk().counts().rotten == 0;
+  }
+
+  /** An operator sets out, at this instant and in a turn of his own. */
+  public Errand ask(Wish wish, Duration within) {
+    Errand errand = new Errand(cluster, wish, within);
+    haveWorked = true;
+    errands.add(errand);
+    checks.asked(wish);
+    errand.lookLater(0);
+    return errand;
+  }
+
+  /** The same for these changes of what is committed; null if nobody may ask for that now. */
+  public @Nullable Errand ask(List<MemberChange> changes, Duration within) {
+    NamedMembers.Committed read = read();
+    Wish wish =
+        read == null || changes.isEmpty()
+            ? null
+            : new Wish(changes, read.membership(), read.index(), false, cluster.simulation().now());
+    return wish != null && mayAsk(wish) ? ask(wish, within) : null;
+  }
+
+  /** Somebody insists on a change that can be; null if the one that he thinks of does not fit. */
+  public @Nullable Errand askAnything(Prng random) {
+    NamedMembers.Committed read = read();
+    List<WishKind> kinds = Stream.of(WishKind.values()).filter(WishKind::isSensible).toList();
+    if (read == null) {
+      return null;
+    }
+    WishDraw draw =
+        new WishDraw(cluster, read.membership(), random)
+            .draw(kinds.get(random.nextInt(kinds.size())));
+    draw.newcomers().forEach(cluster::restart);
+    Errand errand = ask(draw.changes(), Duration.ofSeconds(5));
+    return errand == null ? null : errand.insist();
+  }
+}

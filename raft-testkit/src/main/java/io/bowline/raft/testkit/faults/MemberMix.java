@@ -1,0 +1,64 @@
+package io.bowline.raft.testkit.faults;
+
+import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.cluster.WishKind;
+import io.bowline.raft.testkit.faults.MemberFault.Trouble;
+import io.bowline.raft.testkit.simulation.Prng;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Draws what operators do to the membership; a part of {@link FaultMix}. */
+final class MemberMix {
+  private static final long SECOND = 1_000_000_000L;
+
+  /** What changes the voters stands twice. */
+  private static final List<WishKind> KINDS =
+      Stream.concat(
+              Stream.of(WishKind.values()),
+              Stream.of(WishKind.ADD, WishKind.PROMOTE, WishKind.REMOVE, WishKind.REPLACE))
+          .toList();
+
+  private final FaultMix mix;
+  private final Nemesis nemesis;
+  private final Cluster cluster;
+  private final Prng random;
+
+  MemberMix(FaultMix mix, Nemesis nemesis, Cluster cluster, Prng random) {
+    this.nemesis = nemesis;
+    this.mix = mix;
+    this.cluster = cluster;
+    this.random = random;
+  }
+
+  void begin() {
+    long mean = random.logUniform(3 * SECOND, 15 * SECOND);
+    mix.plague(
+        random.nextInt(6) == 0, mean, () -> new OperatorFault.Demote(mix.anyNode()), 0.5, 10);
+    mix.plague(random.nextInt(4) == 0, mean, () -> new OperatorFault.LoneMove(mix.anyNode()), 3, 8);
+    boolean hasSpares = cluster.size() > cluster.protocol().foundings().founders();
+    mix.plague(
+        hasSpares || random.nextInt(6) == 0,
+        random.logUniform(SECOND, 4 * SECOND),
+        this::change,
+        1,
+        6);
+    mix.once(
+        hasSpares && random.nextInt(3) == 0,
+        5 * SECOND,
+        () -> new MemberFault.Exodus(random.nextLong(1L << 32)),
+        10,
+        20);
+    if (hasSpares && random.nextInt(4) == 0) {
+      int off = random.nextInt(3);
+      nemesis.strike(new MemberFault.Unguarded(off == 0, off == 1), FaultMix.WHOLE_RUN);
+    }
+  }
+
+  private Fault change() {
+    Trouble[] all = Trouble.values();
+    Trouble often = random.nextBoolean() ? Trouble.NONE : Trouble.LEADER_DIES;
+    Trouble trouble = random.nextInt(3) == 0 ? often : all[random.nextInt(all.length)];
+    return new MemberFault.Change(
+        KINDS.get(random.nextInt(KINDS.size())), trouble, random.nextLong(1L << 32));
+  }
+}

@@ -1,0 +1,383 @@
+package io.bowline.raft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.NodeStatus;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.MemberChange.AddLearner;
+import io.bowline.raft.model.MemberChange.AddVoter;
+import io.bowline.raft.model.MemberChange.Demote;
+import io.bowline.raft.model.MemberChange.Move;
+import io.bowline.raft.model.MemberChange.Promote;
+import io.bowline.raft.model.MemberChange.Remove;
+import io.bowline.raft.model.MemberChange.RemoveLearner;
+import io.bowline.raft.model.MemberChange.Replace;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.MembershipOutcome.Done;
+import io.bowline.raft.model.MembershipOutcome.Reason;
+import io.bowline.raft.model.MembershipOutcome.Refused;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.testkit.checks.Majorities;
+import io.bowline.raft.testkit.checks.Wish;
+import io.bowline.raft.testkit.cluster.Errand;
+import io.bowline.raft.testkit.cluster.SimulatedNode;
+import io.bowline.raft.testkit.cluster.WishKind;
+import io.bowline.raft.testkit.faults.DiskFault;
+import io.bowline.raft.testkit.faults.NetworkFault;
+import io.bowline.raft.testkit.simulation.Names;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * What went wrong elsewhere when members changed (docs/testing/membership.md), each as a story. All
+ * checks of the simulator hold at each step, beside what a story itself compares.
+ */
+class MembershipStoriesTest {
+  private static final NodeId N1 = NodeId.of("n1");
+  private static final NodeId N2 = NodeId.of("n2");
+  private static final NodeId N4 = NodeId.of("n4");
+  private static final NodeId N5 = NodeId.of("n5");
+  private static final NodeId N6 = NodeId.of("n6");
+
+  private SimulatedCluster cluster = SimulatedCluster.of(3);
+  private @Nullable SimulatedService<String, String> diary;
+
+  private void group(int voters) {
+    cluster = SimulatedCluster.of(voters).withSpares(2);
+    diary = cluster.serve(Diary::new, Codec.utf8(), Codec.utf8());
+    diary.write("sun");
+    cluster.settle();
+  }
+
+  private void serves() {
+    assertThat(Objects.requireNonNull(diary).write("rain")).endsWith("rain");
+  }
+
+  private SimulatedNode machine(NodeId id) {
+    return cluster.cluster().node(Names.slot(id));
+  }
+
+  private AddVoter add(NodeId id) {
+    return new AddVoter(id, cluster.address(id));
+  }
+
+  private Replace replace(NodeId old, NodeId id) {
+    return new Replace(old, id, cluster.address(id));
+  }
+
+  private void done(MemberChange... changes) {
+    assertThat(cluster.change(changes)).isInstanceOf(Done.class);
+  }
+
+  private static void isRefused(MembershipOutcome outcome, Reason reason) {
+    assertThat(outcome)
+        .isInstanceOfSatisfying(Refused.class, no -> assertThat(no.reason()).isEqualTo(reason));
+  }
+
+  private List<NodeId> voters() {
+    assertThat(cluster.membership().isJoint()).isFalse();
+    return Majorities.incoming(cluster.membership()).stream().map(Member::id).toList();
+  }
+
+  private long term() {
+    return cluster.cluster().simulation().marks().newestTerm;
+  }
+
+  /** Lets time pass until so many more memberships were appended; the last is not committed. */
+  private void untilAppended(int count) {
+    List<MembershipAt> seen = new ArrayList<>();
+    cluster.cluster().protocol().members().watch(seen::add);
+    cluster.await("append " + count + " memberships", () -> seen.size() >= count);
+  }
+
+  private NodeStatus status(NodeId id) {
+    RaftNode<?, ?> node = Objects.requireNonNull(machine(id).node());
+    List<CompletableFuture<NodeStatus>> asked = new ArrayList<>();
+    cluster.cluster().simulation().run(() -> asked.add(node.status()));
+    cluster.await("tell its status", asked.get(0)::isDone);
+    return asked.get(0).join();
+  }
+
+  private void knowsThatItIsRemoved(NodeId id) {
+    assertThat(status(id).removedAt())
+        .hasValue(cluster.cluster().protocol().foundings().removedAt(Names.slot(id)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theOnlyVoterServesOnWhenTheSecondOneIsNotThere(boolean runs) {
+    group(1);
+    if (runs) {
+      cluster.join(N2);
+      cluster.isolate(N2);
+    }
+
+    isRefused(cluster.change(add(N2)), Reason.NOT_REACHED);
+
+    assertThat(cluster.membership().members()).hasSize(1);
+    serves();
+  }
+
+  @Test
+  void aLearnerThatTakesNothingIsNotPromotedAndOneCommandRemovesIt() {
+    group(1);
+    cluster.join(N2);
+    done(new AddLearner(N2, cluster.address(N2)));
+    cluster.settle();
+    cluster.strike(new DiskFault.DiskStall(N2, Duration.ofMinutes(1).toNanos()));
+    serves();
+    cluster.letPass(Duration.ofSeconds(3));
+
+    isRefused(cluster.change(new Promote(N2)), Reason.NOT_CAUGHT_UP);
+
+    serves();
+    done(new RemoveLearner(N2));
+    assertThat(cluster.membership().members()).hasSize(1);
+  }
+
+  @Test
+  void aSecondVoterThatDiesAsItIsPromotedIsNeededAndHealsTheGroupWhenItIsBack() {
+    group(1);
+    cluster.join(N2);
+    Errand errand = cluster.begin(add(N2));
+    untilAppended(2);
+
+    cluster.crash(N2);
+    assertThat(Objects.requireNonNull(diary).tryToWrite("snow"))
+        .isNotInstanceOf(Outcome.Committed.class);
+    cluster.heal();
+
+    assertThat(cluster.outcome(errand)).isInstanceOf(Done.class);
+    assertThat(voters()).containsExactly(N1, N2);
+    serves();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, false", "2, false", "3, false", "1, true", "2, true", "3, true"})
+  void whileADeadVoterOfFiveIsReplacedAnotherOneMayDieAtEachStep(int step, boolean leader) {
+    group(5);
+    NodeId dead = cluster.followers().get(0);
+    NodeId second = leader ? cluster.leader() : cluster.followers().get(1);
+    cluster.crash(dead);
+    cluster.join(N6);
+    Errand errand = cluster.begin(replace(dead, N6));
+    untilAppended(step);
+
+    cluster.crash(second);
+
+    serves();
+    assertThat(cluster.outcome(errand)).isInstanceOf(Done.class);
+    assertThat(voters()).hasSize(5).contains(N6).doesNotContain(dead);
+  }
+
+  @Test
+  void aLearnerThatHasMovedIsStillALearnerAndIsPromoted() {
+    group(3);
+    cluster.join(N4);
+    done(new AddLearner(N4, cluster.address(N4)));
+
+    done(new Move(N4, Names.alias(3)));
+    assertThat(voters()).doesNotContain(N4);
+
+    done(new Promote(N4));
+    assertThat(voters()).contains(N4);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRemovedDirectoryIsNotAddedAgainAndANewOneOfItsIdIs(boolean restarts) {
+    group(3);
+    NodeId gone = cluster.followers().get(0);
+    done(new Remove(gone));
+    if (restarts) {
+      cluster.restart(gone);
+    }
+
+    isRefused(cluster.change(add(gone)), Reason.REMOVED);
+
+    cluster.join(gone);
+    serves();
+    done(add(gone));
+    cluster.settle();
+    assertThat(Objects.requireNonNull(diary).copies("")).hasSize(3).containsOnly("sun rain");
+  }
+
+  @Test
+  void aRemovedNodeThatIsStartedAgainAndAgainStaysOutAndSaysWhy() {
+    group(3);
+    NodeId gone = cluster.followers().get(0);
+    done(new Remove(gone));
+    Membership without = cluster.membership();
+    long term = term();
+
+    for (int start = 0; start < 20; start++) {
+      cluster.restart(gone);
+      cluster.letPass(Duration.ofSeconds(1));
+      knowsThatItIsRemoved(gone);
+    }
+
+    assertThat(cluster.membership()).isEqualTo(without);
+    assertThat(term()).isEqualTo(term);
+  }
+
+  @Test
+  void aNodeWhoseRemovalWasOverwrittenCountsAgain() {
+    group(3);
+    NodeId old = cluster.leader();
+    NodeId meant = cluster.followers().get(0);
+    cluster.isolate(old);
+    Wish wish = new Wish(List.of(new Remove(meant)), cluster.membership(), 0, true, 0);
+    cluster.cluster().operators().ask(wish, Duration.ofSeconds(1)).askOnce();
+    untilAppended(1);
+    serves();
+    cluster.heal();
+    cluster.settle();
+
+    cluster.crash(
+        cluster.nodes().stream()
+            .filter(id -> !id.equals(old) && !id.equals(meant))
+            .findFirst()
+            .orElseThrow());
+
+    serves();
+    assertThat(status(meant).removedAt()).isEmpty();
+  }
+
+  @Test
+  void twoThatWereRemovedWhileTheyWereDownElectNobodyAndAreTold() {
+    group(5);
+    List<NodeId> others = cluster.followers();
+    List<NodeId> gone = others.subList(0, 2);
+    gone.forEach(cluster::crash);
+    done(new Remove(gone.get(0)), new Remove(gone.get(1)));
+    cluster.letPass(Duration.ofSeconds(1));
+    long term = term();
+
+    cluster.strike(new NetworkFault.Partition(new TreeSet<>(others.subList(0, 3)), true, true));
+    gone.forEach(cluster::restart);
+    cluster.letPass(Duration.ofSeconds(10));
+
+    gone.forEach(this::knowsThatItIsRemoved);
+    cluster.heal();
+    serves();
+    assertThat(term()).isEqualTo(term);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void aNewcomerThatHasDiedAtAnyStepMakesWayForTheNextOne(int step) {
+    group(3);
+    NodeId old = cluster.followers().get(0);
+    cluster.join(N4);
+    Errand errand = cluster.begin(replace(old, N4));
+    untilAppended(step);
+    cluster.crash(N4);
+    MembershipOutcome first = cluster.outcome(errand);
+    cluster.join(N5);
+
+    if (step == 1) {
+      isRefused(first, Reason.NOT_CAUGHT_UP);
+      done(new RemoveLearner(N4), replace(old, N5));
+    } else {
+      assertThat(first).isInstanceOf(Done.class);
+      done(replace(N4, N5));
+    }
+
+    assertThat(cluster.membership().members()).hasSize(3);
+    assertThat(voters()).contains(N5).doesNotContain(old, N4);
+    serves();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ADD, 1",
+    "ADD, 2",
+    "ADD, 3",
+    "REPLACE, 1",
+    "REPLACE, 2",
+    "REPLACE, 3",
+    "REPLACE_SAME_ID, 1",
+    "REPLACE_SAME_ID, 2",
+    "REPLACE_SAME_ID, 3",
+    "REMOVE, 1",
+    "REMOVE, 2"
+  })
+  void aWishWhoseLeaderDiesAtAnyEntryIsDoneOnceByTheNextOne(WishKind kind, int step) {
+    group(3);
+    NodeId leader = cluster.leader();
+    NodeId other = cluster.followers().get(0);
+    NodeId node = kind == WishKind.ADD || kind == WishKind.REPLACE ? N4 : other;
+    if (kind != WishKind.REMOVE) {
+      cluster.join(node);
+    }
+    Errand errand =
+        cluster.begin(
+            kind == WishKind.ADD
+                ? add(node)
+                : kind == WishKind.REMOVE ? new Remove(node) : replace(other, node));
+    untilAppended(step);
+    cluster.letPass(Duration.ofMillis(1));
+
+    cluster.restart(leader);
+    cluster.restart(node);
+
+    assertThat(cluster.outcome(errand)).isInstanceOf(Done.class);
+    assertThat(voters()).hasSize(kind == WishKind.ADD ? 4 : kind == WishKind.REMOVE ? 2 : 3);
+    assertThat(cluster.membership().members()).hasSameSizeAs(voters());
+    assertThat(cluster.membership().removed()).hasSize(kind == WishKind.ADD ? 0 : 1);
+    serves();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, false", "2, false", "1, true", "2, true"})
+  void theLeaderOfTwoMayRestartWhileItGoes(int step, boolean stays) {
+    group(2);
+    NodeId leader = cluster.leader();
+    NodeId other = cluster.followers().get(0);
+    Errand errand = cluster.begin(stays ? new Demote(leader) : new Remove(leader));
+    untilAppended(step);
+    cluster.isolate(leader);
+    cluster.letPass(Duration.ofMillis(50));
+
+    cluster.restart(leader);
+    cluster.heal();
+
+    assertThat(cluster.outcome(errand)).isInstanceOf(Done.class);
+    assertThat(voters()).containsExactly(other);
+    serves();
+  }
+
+  @Test
+  void aNodeThatWasAwayWhileAllOthersWereReplacedFollowsTheNewOnes() {
+    group(3);
+    NodeId away = cluster.followers().get(0);
+    List<NodeId> others = List.of(cluster.followers().get(1), cluster.leader());
+    cluster.crash(away);
+    cluster.join(N4);
+    cluster.join(N5);
+    done(replace(others.get(0), N4));
+    done(replace(others.get(1), N5));
+    others.forEach(cluster::crash);
+
+    cluster.restart(away);
+    cluster.settle();
+    cluster.crash(N4);
+
+    serves();
+  }
+}

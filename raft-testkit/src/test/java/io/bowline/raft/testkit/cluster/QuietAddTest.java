@@ -1,0 +1,85 @@
+package io.bowline.raft.testkit.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.MembershipOutcome.Done;
+import io.bowline.raft.testkit.checks.KeptState;
+import io.bowline.raft.testkit.checks.SnapshotMark;
+import io.bowline.raft.testkit.service.Ledger;
+import io.bowline.raft.testkit.simulation.Mark;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A node is added to a group in which nobody writes, and whose logs are compacted. */
+class QuietAddTest {
+  private static final int NEWCOMER = 3;
+
+  private final Simulation simulation = new Simulation(1);
+  private final Cluster cluster =
+      new Cluster(
+          simulation,
+          ClusterSettings.calm(3, 0).withSpares(List.of(NodeSettings.calm())),
+          new Ledger());
+  private final KeptState kept = cluster.protocol().kept();
+
+  /** Who starts anew while a snapshot brings it in. */
+  enum Victim {
+    NOBODY,
+    LEADER,
+    NEWCOMER
+  }
+
+  private void await(BooleanSupplier isSo) {
+    long limit = simulation.now() + Duration.ofSeconds(20).toNanos();
+    while (!isSo.getAsBoolean()) {
+      assertThat(simulation.stepBefore(limit)).as("in time").isTrue();
+    }
+  }
+
+  private void compactAll() {
+    for (int round = 0;
+        IntStream.range(0, 3).anyMatch(slot -> kept.logBegins(slot) == 0);
+        round++) {
+      assertThat(round).isLessThan(50);
+      cluster.nodes().forEach(SimulatedNode::moveOn);
+      simulation.run(Duration.ofMillis(500));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Victim.class)
+  void itIsSentASnapshotAndPromotedWithoutAnyWrite(Victim victim) {
+    cluster.start();
+    compactAll();
+    long commands = cluster.ghost().effective();
+    cluster.node(NEWCOMER).script().install(true);
+    cluster.restart(NEWCOMER);
+    MemberChange add = new MemberChange.AddVoter(cluster.id(NEWCOMER), Names.address(NEWCOMER));
+
+    Errand errand =
+        Objects.requireNonNull(cluster.operators().ask(List.of(add), Duration.ofSeconds(10)));
+    if (victim != Victim.NOBODY) {
+      Mark step =
+          victim == Victim.LEADER
+              ? SnapshotMark.SNAPSHOT_PART_SENT
+              : SnapshotMark.SNAPSHOT_INSTALLED;
+      await(() -> simulation.marks().seen().containsKey(step.text()));
+      int slot = victim == Victim.LEADER ? cluster.leaderSlot() : NEWCOMER;
+      cluster.crash(slot);
+      cluster.restart(slot);
+    }
+    await(errand::isEnded);
+
+    assertThat(errand.outcome()).isInstanceOf(Done.class);
+    assertThat(simulation.marks().seen()).containsKey(SnapshotMark.SNAPSHOT_INSTALLED.text());
+    assertThat(cluster.ghost().effective()).isEqualTo(commands);
+  }
+}
