@@ -6,7 +6,6 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.transport.Greetings;
-import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,9 +19,6 @@ import org.jspecify.annotations.Nullable;
 public final class ClientNews {
   private final GroupId group;
   private final Foreign foreign;
-
-  /** Raft stage: not known to be committed yet, oldest first. */
-  private final ArrayDeque<ClientReply.Members> coming = new ArrayDeque<>();
 
   /** The connections that have greeted and not ended; it guards itself and {@code told}. */
   private final Map<Greetings, ReplyBuffer> audience = new LinkedHashMap<>();
@@ -52,25 +48,10 @@ public final class ClientNews {
         });
   }
 
-  /** Raft stage: in force since it was appended, or since what followed it was truncated. */
-  void inForce(FoundingId founding, long index, Membership membership) {
-    coming.removeIf(gone -> gone.index() >= index);
+  /** That membership is the newest one that is known to be committed. One thread at a time. */
+  void committed(FoundingId founding, long index, Membership membership) {
     List<String> addresses = membership.members().stream().map(Member::address).distinct().toList();
-    coming.add(new ClientReply.Members(founding, index, addresses));
-  }
-
-  /** Raft stage, at the end of a turn: all up to there is committed. */
-  void committed(long index) {
-    ClientReply.Members newest = null;
-    while (!coming.isEmpty() && coming.getFirst().index() <= index) {
-      newest = coming.removeFirst();
-    }
-    if (newest != null) {
-      tell(newest);
-    }
-  }
-
-  private void tell(ClientReply.Members news) {
+    ClientReply.Members news = new ClientReply.Members(founding, index, addresses);
     List<ReplyBuffer> hearers;
     synchronized (audience) {
       if (told != null && told.addresses().equals(news.addresses())) {

@@ -5,6 +5,7 @@ import io.bowline.raft.core.Input;
 import io.bowline.raft.core.RaftCore;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.founding.Founder;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.FoundingStatus;
@@ -24,6 +25,7 @@ import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -113,8 +115,9 @@ public final class NodeRuntime {
   }
 
   /** That membership is the newest one that is known to be committed. Any thread. */
-  void committed(Membership membership) {
+  void committed(long index, Membership membership) {
     greeting.committed(membership);
+    shared.news.committed(Objects.requireNonNull(foundingId()), index, membership);
     membership.removedAt(own.incarnation()).ifPresent(this::removed);
   }
 
@@ -165,16 +168,16 @@ public final class NodeRuntime {
         new RaftCore(
             setup.core(), storage.ballot(), storage.log(), record, committed, world.random("core"));
     shared.peers.tell(core.status().effective());
-    shared.news.inForce(FoundingId.of(record), core.status().membershipIndex(), membership());
+
     setup.events().membershipChanged(membership());
     founded = true;
     stages.apply.begin(record);
     stages.runner.begins(core.status().commitIndex());
-    Membership settled = core.status().committed().membership();
+    MembershipAt settled = core.status().committed();
+    committed(settled.id().index(), settled.membership());
     PeerFigures figures = new PeerFigures(shared.metrics);
     loop.task(() -> loop.begin(new RunningCore(core, stages.runner, figures, this::lastApplied)));
     loop.post(GreetingStageListener.toCore(self, own));
-    committed(settled);
   }
 
   /** A snapshot was taken: the log is needed less. */

@@ -1,7 +1,5 @@
 package io.bowline.raft.runtime;
 
-import static java.util.Objects.requireNonNull;
-
 import io.bowline.raft.core.Effect;
 import io.bowline.raft.core.Sought;
 import io.bowline.raft.disk.StorageException;
@@ -35,7 +33,6 @@ final class RaftStageListener implements LoopListener {
     reports.membershipChanged(change.index(), change.membership());
     node.greetNewMembers();
     reports.leaderIsAt(peers.of(reports.view().leader()));
-    node.news().inForce(requireNonNull(node.foundingId()), change.index(), change.membership());
   }
 
   @Override
@@ -45,7 +42,7 @@ final class RaftStageListener implements LoopListener {
 
   @Override
   public void membershipCommitted(Effect.MembershipCommitted committed) {
-    node.committed(committed.membership());
+    node.committed(committed.index(), committed.membership());
   }
 
   @Override
@@ -74,7 +71,6 @@ final class RaftStageListener implements LoopListener {
   @Override
   public void turned(long nowNanos, long applicable) {
     node.health().look(nowNanos, applicable);
-    node.news().committed(applicable);
   }
 
   /** durability D-e: only a restart opens the log again. */

@@ -27,9 +27,9 @@ class ClientNewsTest {
           new Foreign(
               NodeEnvironment.real("test", Runnable::run, new CrashDisk()), GROUP, NodeId.of("a")));
 
-  private void inForce(long index, String... ids) {
+  private void committed(long index, String... ids) {
     Stream<Member> members = Stream.of(ids).map(id -> Member.voter(NodeId.of(id), id));
-    news.inForce(FOUNDING, index, Membership.of(members.toArray(Member[]::new)));
+    news.committed(FOUNDING, index, Membership.of(members.toArray(Member[]::new)));
   }
 
   private static ClientReply told(long index, String... addresses) {
@@ -38,32 +38,15 @@ class ClientNewsTest {
 
   @Test
   void whoGreetsHearsTheNewestCommittedListAndLaterEachOtherOne() {
-    inForce(0, "a");
-    inForce(5, "a", "b");
-    inForce(9, "b");
-    news.committed(8);
+    committed(0, "a");
+    committed(5, "a", "b");
     Connection client = new Connection().greet();
     assertThat(client.heard).containsExactly(told(5, "a", "b"));
 
-    news.committed(9);
-    inForce(12, "b");
-    news.committed(12);
+    committed(9, "b");
+    committed(12, "b");
 
     assertThat(client.heard).containsExactly(told(5, "a", "b"), told(9, "b"));
-  }
-
-  @Test
-  void aMembershipThatWasOverwrittenIsNeverTold() {
-    Connection client = new Connection().greet();
-    inForce(0, "a");
-    news.committed(4);
-    inForce(5, "a", "b");
-    news.committed(4);
-
-    inForce(0, "a");
-    news.committed(7);
-
-    assertThat(client.heard).containsExactly(told(0, "a"));
   }
 
   @Test
@@ -74,8 +57,7 @@ class ClientNewsTest {
     early.greetings.end();
     early.greet();
 
-    inForce(0, "a");
-    news.committed(0);
+    committed(0, "a");
 
     assertThat(late.heard).isEmpty();
     assertThat(early.heard).isEmpty();

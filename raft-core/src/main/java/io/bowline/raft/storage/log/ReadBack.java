@@ -22,10 +22,6 @@ final class ReadBack {
     this.files = files;
   }
 
-  long bytesFrom(long firstIndex) {
-    return index.bytesFrom(firstIndex);
-  }
-
   EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
     if (firstIndex < 1) {
       throw new IllegalArgumentException("entries begin at index 1, not at " + firstIndex);

@@ -28,11 +28,6 @@ import org.jspecify.annotations.Nullable;
  * writes, one group at a time; {@link #read} may run beside it.
  */
 public final class SegmentedLog {
-  /**
-   * Where groups are larger in the mean, no zeros are written ahead of them: all bytes would be
-   * written twice, which costs more from here on than the journal commit of a longer file.
-   */
-  private static final long LARGE_GROUP = 16 << 10;
 
   private final Disk disk;
   private final Path directory;
@@ -51,10 +46,11 @@ public final class SegmentedLog {
   private final BlockWriter writer;
   private final NextSegment next;
   private final Room room = new Room();
+  private final GroupSizes groups = new GroupSizes();
   private final AtomicBoolean preparing = new AtomicBoolean();
   private @Nullable Held held;
   private boolean closing;
-  private long meanGroup;
+
   private volatile long openBytes;
 
   /** A write into the page cache, before a force. */
@@ -120,7 +116,7 @@ public final class SegmentedLog {
     }
     writer.noteCommit(commitIndex);
     long bytes = writer.room(batches);
-    meanGroup += (bytes - meanGroup) / 16;
+    groups.add(bytes);
     begin(bytes, () -> writer.write(batches), done);
   }
 
@@ -284,27 +280,23 @@ public final class SegmentedLog {
   }
 
   private void makeRoom(long end) throws IOException {
-    if (groupsAreLarge()) {
+    if (groups.areLarge()) {
       writer.zeros().reachForLarge(end);
     } else {
       writer.zeros().reach(end);
     }
   }
 
-  private boolean groupsAreLarge() {
-    return meanGroup > LARGE_GROUP;
-  }
-
   /** Of the next segment, before its first block. */
   private long firstZeros() {
-    return groupsAreLarge() ? Zeros.FIRST_STEP : Math.min(writer.zeros().step(), segmentBytes);
+    return groups.areLarge() ? Zeros.FIRST_STEP : Math.min(writer.zeros().step(), segmentBytes);
   }
 
   /** Lets the background make room before it is needed. */
   private void prepareAhead() {
     Zeros zeros = writer.zeros();
     boolean zerosWanted =
-        !groupsAreLarge() && zeros.reached() < segmentBytes && zeros.isShort(writer.position());
+        !groups.areLarge() && zeros.reached() < segmentBytes && zeros.isShort(writer.position());
     boolean nextWanted = writer.position() > segmentBytes / 2 && !next.isReady();
     if ((zerosWanted || nextWanted) && preparing.compareAndSet(false, true)) {
       long number = nextNumber();
@@ -367,7 +359,7 @@ public final class SegmentedLog {
 
   /** What the entries from that index on take in the files, roughly. */
   public long bytesFrom(long first) {
-    return reader.bytesFrom(first);
+    return index.bytesFrom(first);
   }
 
   /** The highest block number that is known durable: evidence for a ballot slot. */
