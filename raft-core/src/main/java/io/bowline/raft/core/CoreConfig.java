@@ -29,4 +29,14 @@ public record CoreConfig(
     long maxUncommittedBytes,
     int maxWaitingReads,
     boolean preVote,
-    boolean checkQuorum) {}
+    boolean checkQuorum) {
+  private static final long RARE_NANOS = 1_000_000_000;
+
+  /**
+   * Whether a new connection must not wait for the next heartbeat: a middle box that forgot the one
+   * before it between two heartbeats would forget this one too before it has carried any.
+   */
+  public boolean beatsRarely() {
+    return heartbeatNanos > RARE_NANOS;
+  }
+}

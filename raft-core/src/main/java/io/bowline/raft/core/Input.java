@@ -61,7 +61,10 @@ public sealed interface Input {
   /** An AppendEntries was dropped or could not be cut: this peer falls back to probe. */
   record SendFailed(Peer to, int replication) implements Input {}
 
-  /** The connection for entries to that directory is open: time for a new replication. */
+  /**
+   * The connection for entries to that directory is open: time for a new replication. Where
+   * heartbeats are rare, it is told of their connection too.
+   */
   record Connected(Peer peer) implements Input {}
 
   /** The disk has no room for another segment, or has it again (durability D-e). */

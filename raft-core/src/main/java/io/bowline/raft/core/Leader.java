@@ -188,6 +188,9 @@ final class Leader implements Role {
     if (peer != null) {
       peer.open(state.replications.next(), state.log.lastIndex() + 1, state.now());
       replicator.sendTo(peer);
+      if (state.config.beatsRarely()) {
+        beat();
+      }
     }
   }
 

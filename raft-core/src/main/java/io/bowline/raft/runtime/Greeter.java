@@ -43,8 +43,8 @@ final class Greeter {
     /** A member says that the group is at levels which this node has not told of. */
     void tooOld(NodeId witness, GroupWord.TooOld word);
 
-    /** Messages pass on a link for entries that this node has dialled. */
-    void connected(Peer peer);
+    /** Messages pass on a link that this node has dialled. */
+    void connected(Peer peer, boolean forEntries);
 
     /** A peer remembers a start of this directory that its file does not hold (identity 12). */
     void isCopy(Peer witness, String reason);
@@ -347,8 +347,8 @@ final class Greeter {
           if (last != null) {
             say(talk, last);
           }
-          if (talk.link.isDialled() && talk.link.isForEntries()) {
-            listener.connected(peer);
+          if (talk.link.isDialled()) {
+            listener.connected(peer, talk.link.isForEntries());
           }
         });
   }

@@ -50,8 +50,8 @@ final class GreetingStage extends Actor {
     /** A member says that the group is at levels which this node has not told of. */
     void tooOld(NodeId witness, GroupWord.TooOld word);
 
-    /** A connection for entries to that directory is open. */
-    void connected(Peer peer);
+    /** A connection to that directory is open: for entries, or for votes and heartbeats. */
+    void connected(Peer peer, boolean forEntries);
 
     /** How far the founding is has changed. */
     void founding(FoundingStatus status);
@@ -324,9 +324,11 @@ final class GreetingStage extends Actor {
     }
 
     @Override
-    public void connected(Peer peer) {
-      complaints.forget(peer.id());
-      listener.connected(peer);
+    public void connected(Peer peer, boolean forEntries) {
+      if (forEntries) {
+        complaints.forget(peer.id());
+      }
+      listener.connected(peer, forEntries);
     }
 
     @Override

@@ -18,12 +18,14 @@ final class GreetingStageListener implements GreetingStage.Listener {
   private final NodeRuntime node;
   private final NodeMetrics metrics;
   private final Levels levels;
+  private final boolean beatsRarely;
   private volatile FoundingStatus status;
 
   GreetingStageListener(NodeRuntime node, SharedParts shared, FoundingStatus status) {
     this.node = node;
     this.metrics = shared.metrics;
     this.levels = shared.levels;
+    this.beatsRarely = shared.beatsRarely;
     this.status = status;
   }
 
@@ -72,8 +74,8 @@ final class GreetingStageListener implements GreetingStage.Listener {
   }
 
   @Override
-  public void connected(Peer peer) {
-    if (!node.isEnded()) {
+  public void connected(Peer peer, boolean forEntries) {
+    if (!node.isEnded() && (forEntries || beatsRarely)) {
       node.loop().post(new Input.Connected(peer));
     }
   }

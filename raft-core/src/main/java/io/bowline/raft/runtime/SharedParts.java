@@ -22,6 +22,7 @@ final class SharedParts {
   final PeerAddresses peers;
   final NodeReports reports;
   final ClientNews news;
+  final boolean beatsRarely;
   final PendingProposals pending = new PendingProposals();
   final PendingReads reads = new PendingReads();
 
@@ -46,6 +47,7 @@ final class SharedParts {
     this.mailbox = new Mailbox(config, admission, tail::undurableBytes);
     this.peers = new PeerAddresses(group, self, transport, foreign, initial, setup.hints());
     this.reports = new NodeReports(group, self, transport, foreign, setup.events(), metrics);
+    this.beatsRarely = setup.core().beatsRarely();
     this.news = new ClientNews(group, foreign);
     this.outcomes = new Outcomes(admission);
     this.snapshotPace = new SnapshotThrottle(world, config.snapshotBytesPerSecond());

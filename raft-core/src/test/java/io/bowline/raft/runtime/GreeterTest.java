@@ -183,8 +183,10 @@ class GreeterTest {
     public void act(Act act) {}
 
     @Override
-    public void connected(Peer peer) {
-      connected.add(peer);
+    public void connected(Peer peer, boolean forEntries) {
+      if (forEntries) {
+        connected.add(peer);
+      }
     }
 
     @Override
