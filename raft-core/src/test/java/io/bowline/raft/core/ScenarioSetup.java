@@ -113,20 +113,19 @@ final class ScenarioSetup {
     return ((Message.AppendEntries) read).entries();
   }
 
-  private RaftCore core() {
+  private CoreConfig config() {
     String own = "self=" + self + " incarnation=" + ScenarioWorld.incarnationOf(self) + " ";
+    return RecordText.read(USUAL + own + option("with", ""), CoreConfig.class);
+  }
+
+  private RaftCore core() {
     String voted = option("voted", "");
     boolean willCampaign = role.equals("candidate") || role.equals("leader");
     Ballot ballot =
         new Ballot(
             willCampaign ? term - 1 : term,
             voted.isEmpty() ? null : ScenarioWorld.peerOf(NodeId.of(voted)));
-    return new RaftCore(
-        RecordText.read(USUAL + own + option("with", ""), CoreConfig.class),
-        ballot,
-        recovered(),
-        members,
-        () -> 0);
+    return new RaftCore(config(), ballot, recovered(), members, () -> 0);
   }
 
   private LogShape recovered() {
@@ -197,7 +196,7 @@ final class ScenarioSetup {
       append(other(0).value(), term - 1, commit, EntryBatch.EMPTY);
     }
     if (world.status().role() == NodeRole.FOLLOWER) {
-      world.advance(1_000_000_000);
+      world.advance(config().electionTimeoutNanos());
       step(new Input.Wake());
     }
     if (role.equals("pre-candidate")) {
