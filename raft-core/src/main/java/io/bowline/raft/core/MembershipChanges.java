@@ -246,8 +246,13 @@ final class MembershipChanges {
       }
     }
     for (CatchUp learner : open.watch(behind)) {
+      boolean answers =
+          behind.stream()
+              .map(Progress::peer)
+              .anyMatch(peer -> peer.id().equals(learner.id()) && replicator.isAlive(peer));
       String lags =
           learner.id()
+              + (answers ? "" : " does not answer, and")
               + " has not caught up: it lags "
               + learner.lagEntries()
               + " entries after "

@@ -149,7 +149,9 @@ class MembershipChangesTest {
     waits();
     beats(1);
 
-    assertThat(isRefused(Reason.NOT_CAUGHT_UP)).doesNotContain("left as a learner");
+    assertThat(isRefused(Reason.NOT_CAUGHT_UP))
+        .contains("n3 does not answer")
+        .doesNotContain("left as a learner");
   }
 
   @Test
