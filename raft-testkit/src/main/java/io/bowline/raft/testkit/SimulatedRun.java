@@ -1,5 +1,8 @@
 package io.bowline.raft.testkit;
 
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Member.Role;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.testkit.checks.History;
 import io.bowline.raft.testkit.checks.ProtocolChecks;
@@ -256,7 +259,7 @@ public final class SimulatedRun {
     if (neighbour != null) {
       serveAgain(neighbour.history(), "serve beside it");
     }
-    await("end its changes", cluster.operators()::rest);
+    await("end its changes", this::changesAreOver);
     cluster.history().end();
     if (neighbour != null) {
       neighbour.history().end();
@@ -266,6 +269,18 @@ public final class SimulatedRun {
       changeAtRest();
     }
     core().forEach(slot -> cluster.node(slot).requireWhole());
+  }
+
+  /** A leader that has gone by one of them has its successor, too. */
+  private boolean changesAreOver() {
+    Membership now = cluster.protocol().members().committed();
+    int leader = cluster.leaderSlot();
+    Member self = now == null || leader < 0 ? null : now.member(cluster.id(leader));
+    boolean leads =
+        self != null
+            && self.role() == Role.VOTER
+            && cluster.protocol().committedTerm() == simulation.marks().newestTerm;
+    return !cluster.operators().haveWorked() || (cluster.operators().rest() && leads);
   }
 
   /** Whatever was begun and given up before, the next wish is done, and needs nobody's write. */
@@ -278,7 +293,7 @@ public final class SimulatedRun {
     if (!(errand.outcome() instanceof MembershipOutcome.Done)) {
       throw simulation.failure("LIVENESS", errand.wish() + " ends with " + errand.outcome());
     }
-    await("rest behind " + errand.wish(), () -> cluster.operators().rest() && isAtRest());
+    await("rest behind " + errand.wish(), () -> changesAreOver() && isAtRest());
   }
 
   private void serveAgain(History<?, ?> history, String what) {

@@ -6,6 +6,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.MembershipOutcome.Conflict;
 import io.bowline.raft.model.MembershipOutcome.Done;
+import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -106,6 +107,9 @@ public final class ChangeChecks {
           entry + " is appended for " + meant + ", which has not read " + before);
     }
     steps.put(entry.id(), current);
+    if (current.size() == 1 && entry.membership().isJoint()) {
+      current.get(0).decided();
+    }
     if (entry.membership().isJoint() && current.stream().noneMatch(Wish::isForced)) {
       long askedAt = current.stream().mapToLong(Wish::askedAt).min().orElseThrow();
       readiness.require(leader, askedAt, entry);
@@ -135,6 +139,9 @@ public final class ChangeChecks {
       requireDone(wish, done);
     } else if (outcome instanceof Conflict conflict) {
       requireConflict(wish, conflict);
+    } else if (outcome instanceof Refused && wish.isDecidedAtOnce()) {
+      throw simulation.failure(
+          "REFUSAL_IS_TRUE", wish + " is in the log, and is answered by " + outcome);
     }
   }
 

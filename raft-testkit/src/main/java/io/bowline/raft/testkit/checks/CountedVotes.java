@@ -64,7 +64,9 @@ final class CountedVotes {
   boolean isAlone(int slot) {
     Membership effective = protocol.node(slot).effective();
     Peer own = protocol.foundings().directory(slot);
-    return effective != null && own != null && Majorities.agree(effective, voter -> voter.is(own));
+    return effective != null
+        && own != null
+        && Majorities.agree(effective, voter -> Majorities.is(voter, own));
   }
 
   void granted(int voter, int candidate, long number) {

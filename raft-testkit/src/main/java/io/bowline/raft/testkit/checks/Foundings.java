@@ -227,7 +227,7 @@ public final class Foundings {
   boolean isNamed(int slot) {
     Membership now = members.committed();
     Peer own = directory(slot);
-    return now != null && own != null && now.names(own);
+    return now != null && own != null && Majorities.names(now, own);
   }
 
   /** Whether the nodes in these slots are a quorum, by the membership that is committed. */

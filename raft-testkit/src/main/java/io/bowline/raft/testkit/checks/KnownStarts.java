@@ -107,6 +107,9 @@ final class KnownStarts {
   private boolean counts(int slot, Peer speaker) {
     Membership then = atStart[slot] == null ? protocol.members().founding() : atStart[slot];
     Membership now = protocol.node(slot).effective();
-    return then != null && then.names(speaker) && now != null && now.names(speaker);
+    return then != null
+        && Majorities.names(then, speaker)
+        && now != null
+        && Majorities.names(now, speaker);
   }
 }

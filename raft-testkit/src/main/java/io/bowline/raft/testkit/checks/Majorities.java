@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.checks;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Member.Role;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Peer;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -47,5 +48,15 @@ public final class Majorities {
       count += isSo.test(member) ? 1 : 0;
     }
     return count;
+  }
+
+  /** Whether that member is that very directory (identity 13). */
+  static boolean is(Member member, Peer directory) {
+    return directory.equals(member.peer());
+  }
+
+  /** Whether one of its members is. */
+  public static boolean names(Membership membership, Peer directory) {
+    return membership.members().stream().anyMatch(member -> is(member, directory));
   }
 }

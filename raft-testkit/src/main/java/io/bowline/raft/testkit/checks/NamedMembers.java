@@ -169,14 +169,15 @@ public final class NamedMembers {
 
   /** Whether any membership that was ever sent or written names that directory. */
   boolean everNamed(Peer directory) {
-    return written.values().stream().anyMatch(membership -> membership.names(directory));
+    return written.values().stream()
+        .anyMatch(membership -> Majorities.names(membership, directory));
   }
 
   /** The index of the committed entry by which that directory is no member; 0 if there is none. */
   public long removedAt(Peer directory) {
     for (int at = 1; at < history.size(); at++) {
-      if (history.get(at - 1).membership().names(directory)
-          && !history.get(at).membership().names(directory)) {
+      if (Majorities.names(history.get(at - 1).membership(), directory)
+          && !Majorities.names(history.get(at).membership(), directory)) {
         return history.get(at).index();
       }
     }

@@ -4,10 +4,10 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Member.Role;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Removal;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Which membership may follow which, whatever anybody has asked for (§6, identity 17). */
@@ -16,8 +16,10 @@ final class Succession {
 
   /** That directory in another membership; null if it is not named there. */
   static @Nullable Member same(Membership other, Member member) {
-    Peer directory = member.peer();
-    return directory == null ? null : other.member(directory);
+    return other.members().stream()
+        .filter(one -> Objects.equals(one.peer(), member.peer()))
+        .findFirst()
+        .orElse(null);
   }
 
   /**

@@ -39,6 +39,8 @@ public final class Wish {
   private final Set<Integer> askedOf = new TreeSet<>();
   private @Nullable GroupSettings settings;
   private long readIndex;
+  private int calls;
+  private boolean decided;
   private boolean over;
 
   /**
@@ -122,6 +124,22 @@ public final class Wish {
   /** That node is asked. */
   public void askOf(int slot) {
     askedOf.add(slot);
+    calls++;
+  }
+
+  /** How often a node was asked for it. */
+  public int calls() {
+    return calls;
+  }
+
+  /** A joint configuration is in a log that nobody else has asked for. */
+  void decided() {
+    decided = true;
+  }
+
+  /** Whether the one call that was ever made has led to that. */
+  boolean isDecidedAtOnce() {
+    return decided && calls == 1;
   }
 
   /** It has ended so that nothing more may come of it. */

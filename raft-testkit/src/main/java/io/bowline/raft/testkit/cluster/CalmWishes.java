@@ -76,14 +76,14 @@ final class CalmWishes implements CalmListener {
     if (mine != phase) {
       return;
     }
-    if (!(errand.outcome() instanceof Done) || errand.calls() > 1) {
+    if (!(errand.outcome() instanceof Done) || errand.wish().calls() > 1) {
       throw simulation.failure(
           "CALM_WISH_IS_DONE",
           errand.wish()
               + " has "
               + errand.outcome()
               + " after "
-              + errand.calls()
+              + errand.wish().calls()
               + " calls and "
               + most / 1e6
               + " ms");

@@ -44,7 +44,7 @@ public final class Errand {
   private boolean insists;
   private boolean asksOnce;
   private boolean ended;
-  private int calls;
+
   private long notBefore;
 
   /** The newest term in which a leader may have appended something of which nobody has heard. */
@@ -82,6 +82,11 @@ public final class Errand {
     return this;
   }
 
+  /** He goes away when he has asked once, whatever becomes of it. */
+  public void givesUp() {
+    asksOnce = true;
+  }
+
   /** He asks only after so long. */
   public void waitFor(long nanos) {
     notBefore = simulation.now() + nanos;
@@ -104,11 +109,6 @@ public final class Errand {
 
   public boolean isEnded() {
     return ended;
-  }
-
-  /** How often he has asked. */
-  int calls() {
-    return calls;
   }
 
   /** Whether some leader may still do it. */
@@ -170,7 +170,7 @@ public final class Errand {
     }
     Call mine = new Call(machine, life, simulation.now());
     call = mine;
-    calls++;
+
     wish.askOf(leader);
     trace(leader, "is asked for " + wish);
     simulation.run(

@@ -106,7 +106,7 @@ public final class Operators {
         directory != null
             && !protocol.isSpoilt(slot)
             && protocol.budget().possible().stream()
-                .anyMatch(membership -> membership.names(directory));
+                .anyMatch(membership -> Majorities.names(membership, directory));
     return !isNamed
         && (cluster.neighbour() == null || slot >= cluster.protocol().foundings().founders())
         && alive().stream().noneMatch(errand -> errand.wish().adds(cluster.id(slot)));

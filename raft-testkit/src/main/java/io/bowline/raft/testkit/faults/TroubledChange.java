@@ -73,6 +73,9 @@ final class TroubledChange {
     undone.add(() -> draw.newcomers().forEach(cluster::restart));
     Errand errand = ask(read, draw.changes(), trouble != Trouble.STALE && random.nextInt(5) == 0);
     if (errand != null) {
+      if (random.nextInt(4) == 0) {
+        errand.givesUp();
+      }
       befall(trouble, read, errand, node);
     }
   }
@@ -119,7 +122,7 @@ final class TroubledChange {
       case NODE_IS_CUT_OFF -> cutOff(node, -1);
       case OTHER_IS_AWAY -> otherIsAway(read, errand, node);
       case BACK_AS_COPY -> copyAll(read, errand);
-      case CANCELLED -> later(random.logUniform(MILLI, 500 * MILLI), this::cancel);
+      case CANCELLED -> cancel(errand);
       case RIVAL -> later(random.logUniform(MILLI / 10, 300 * MILLI), () -> rival(read));
       case TWIN ->
           later(
@@ -195,6 +198,14 @@ final class TroubledChange {
     if (!others.isEmpty()) {
       cutOff(others.get(random.nextInt(others.size())), -1);
       errand.waitFor(random.nextLong(3 * cluster.calm().patienceNanos()));
+    }
+  }
+
+  private void cancel(Errand errand) {
+    if (random.nextBoolean()) {
+      atAppend(errand, entry -> cancel());
+    } else {
+      later(random.logUniform(MILLI, 500 * MILLI), this::cancel);
     }
   }
 
