@@ -1,6 +1,5 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.OneNode.committed;
 import static io.bowline.raft.OneNode.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -113,10 +112,12 @@ class RecoveredGroupTest {
   }
 
   private void change(Function<RaftAdmin, CompletableFuture<MembershipOutcome>> wish) {
+    commit("so that the leader knows what is committed");
+    long read = leader().admin().members().join().index();
     soon()
         .untilAsserted(
             () ->
-                assertThat(wish.apply(leader().admin()).join())
+                assertThat(wish.apply(leader().admin().at(read)).join())
                     .isInstanceOf(MembershipOutcome.Done.class));
   }
 
@@ -126,7 +127,10 @@ class RecoveredGroupTest {
     return soon()
         .until(
             () -> served.values().stream().map(one -> one.machine().sum()).distinct().toList(),
-            sums -> sums.size() == 1 && sums.get(0) == committed(leader().read("sum")).longValue())
+            sums ->
+                sums.size() == 1
+                    && outcome(leader().read("sum")) instanceof Outcome.Committed<Long> read
+                    && read.reply().equals(sums.get(0)))
         .get(0);
   }
 

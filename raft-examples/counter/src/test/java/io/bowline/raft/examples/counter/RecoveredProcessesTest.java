@@ -1,0 +1,141 @@
+package io.bowline.raft.examples.counter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.examples.counter.Counters.Command;
+import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.Operator;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.storage.directory.Recovery;
+import io.bowline.raft.storage.directory.RecoveryWish;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Two dead of three, and recover on the last: the walk of docs/operations/recover.md. */
+@Tag("long")
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+class RecoveredProcessesTest {
+  private static final Path DIRECTORY = Path.of("target", "recovered");
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  private String start = "--first";
+
+  private List<String> command(LocalCluster cluster, int number) {
+    List<String> arguments = new ArrayList<>(List.of("serve", "--child", start));
+    for (int i = 0; i < cluster.size(); i++) {
+      arguments.add("--nodes=" + cluster.name(i) + "=" + cluster.addresses().get(i));
+    }
+    arguments.addAll(List.of("--data=" + cluster.data(number), cluster.name(number)));
+    return LocalCluster.java(
+        List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dbowline.log=WARN"),
+        CounterMain.class.getName(),
+        arguments);
+  }
+
+  @Test
+  void theLastOneGoesOnRefusesTheOldOnesAndGrowsAgain() throws Exception {
+    LocalCluster.wipe(DIRECTORY);
+    try (LocalCluster cluster = new LocalCluster(DIRECTORY, 3, this::command);
+        RaftClient<Command, List<Count>> old = ClientCommands.client(cluster.addresses())) {
+      cluster.startAll();
+      cluster.awaitLeader(PATIENCE);
+      long index = adds(old, 3).index();
+      int last = cluster.awaitLeader(PATIENCE);
+      int[] dead = IntStream.range(0, 3).filter(number -> number != last).toArray();
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () -> cluster.report(last).filter(now -> now.number("applied") >= index).isPresent());
+
+      cluster.process(last).pause();
+      long attempts = old.stats().attempts();
+      CompletableFuture<Outcome<List<Count>>> sent = old.submit(new Command("pears", 1));
+      await().atMost(PATIENCE).until(() -> old.stats().attempts() > attempts);
+      cluster.killAll();
+      FoundingId founding = recover(cluster.data(last));
+      cluster.start(last);
+      cluster.awaitLeader(PATIENCE);
+
+      assertThat(sent.join()).isInstanceOf(Outcome.Unknown.class);
+      assertThat(old.submitAndWait(new Command("apples", 100)))
+          .isInstanceOfSatisfying(
+              Outcome.NotCommitted.class,
+              no ->
+                  assertThat(no.refusal())
+                      .isInstanceOfSatisfying(
+                          Refusal.OtherFounding.class,
+                          other -> assertThat(other.here()).isEqualTo(founding)));
+      isRefusedAsItWas(cluster, dead[0], founding);
+      growsAndOutlivesTheSurvivor(cluster, dead, last);
+    }
+  }
+
+  private static Outcome.Committed<List<Count>> adds(
+      RaftClient<Command, List<Count>> client, long added) throws InterruptedException {
+    await()
+        .atMost(PATIENCE)
+        .until(() -> client.queryAndWait(new Command("apples", 0)) instanceof Outcome.Committed);
+    Outcome<List<Count>> outcome = client.submitAndWait(new Command("apples", added));
+    if (outcome instanceof Outcome.Committed<List<Count>> done) {
+      return done;
+    }
+    throw new AssertionError(outcome);
+  }
+
+  private static FoundingId recover(Path data) throws IOException {
+    RecoveryWish wish = RecoveryWish.keepingAll("a test");
+    Recovery.Result done =
+        Recovery.recover(new FileDisk(), data, wish, new SecureRandom(), System.out::print);
+    return Objects.requireNonNull(done.identity().founding().id());
+  }
+
+  private static String add(LocalCluster cluster, int number) {
+    return "add " + cluster.name(number) + " " + cluster.addresses().get(number);
+  }
+
+  private static void isRefusedAsItWas(LocalCluster cluster, int number, FoundingId founding)
+      throws IOException {
+    cluster.start(number);
+    await()
+        .atMost(PATIENCE)
+        .until(() -> Files.readString(cluster.log(number)).contains("of founding " + founding));
+    assertThatThrownBy(() -> Operator.wish(cluster, add(cluster, number) + " --within=3", PATIENCE))
+        .hasMessageContaining("NOT_REACHED");
+    cluster.process(number).kill();
+  }
+
+  private void growsAndOutlivesTheSurvivor(LocalCluster cluster, int[] dead, int last)
+      throws IOException, InterruptedException {
+    start = "--join";
+    for (int number : dead) {
+      LocalCluster.wipe(cluster.data(number));
+      cluster.start(number);
+      Operator.wish(cluster, add(cluster, number), PATIENCE);
+    }
+    cluster.process(last).kill();
+    cluster.awaitLeader(PATIENCE);
+
+    try (RaftClient<Command, List<Count>> client = ClientCommands.client(cluster.addresses())) {
+      assertThat(adds(client, 1).reply()).containsExactly(new Count("apples", 4));
+    }
+  }
+}
