@@ -1,8 +1,6 @@
 package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -28,16 +26,12 @@ final class KnownStarts {
 
   private final @Nullable Incarnation[][] directory;
 
-  /** The membership with which each node has started; null if the group was not founded. */
-  private final @Nullable Membership[] atStart;
-
   /** The starts on the disk of the listening node. */
   private final List<Map<Incarnation, StartPair>> remembered = new ArrayList<>();
 
   KnownStarts(Simulation simulation, ProtocolChecks protocol, int nodes) {
     this.simulation = simulation;
     this.protocol = protocol;
-    this.atStart = new Membership[nodes];
     this.newest = new StartPair[nodes][nodes];
     this.directory = new Incarnation[nodes][nodes];
     for (int slot = 0; slot < nodes; slot++) {
@@ -48,7 +42,6 @@ final class KnownStarts {
   /** A start has read that from its disk. */
   void opened(int slot, Map<Incarnation, StartPair> read) {
     remembered.set(slot, new HashMap<>(read));
-    atStart[slot] = protocol.node(slot).effective();
   }
 
   /** That start of a directory is durable there. */
@@ -87,10 +80,9 @@ final class KnownStarts {
               + before
               + " that it has heard before");
     }
+    newest[to][from] = start;
     StartPair durable = remembered.get(to).get(incarnation);
-    if (start.equals(durable)) {
-      newest[to][from] = start;
-    } else if (counts(to, new Peer(Names.id(from), incarnation))) {
+    if (!start.equals(durable)) {
       throw simulation.failure(
           "START_REMEMBERED",
           Names.id(to)
@@ -101,15 +93,5 @@ final class KnownStarts {
               + ", of which its disk remembers "
               + durable);
     }
-  }
-
-  /** Whether that node has counted that directory all through its life. */
-  private boolean counts(int slot, Peer speaker) {
-    Membership then = atStart[slot] == null ? protocol.members().founding() : atStart[slot];
-    Membership now = protocol.node(slot).effective();
-    return then != null
-        && Majorities.names(then, speaker)
-        && now != null
-        && Majorities.names(now, speaker);
   }
 }

@@ -33,6 +33,7 @@ public final class Operators {
   private final QuorumContact contact;
   private final ChangeChecks checks;
   private boolean haveWorked;
+  private boolean areGone;
   private boolean preVote = true;
   private boolean checkQuorum = true;
 
@@ -69,6 +70,12 @@ public final class Operators {
     return RaftConfig.builder().preVote(preVote).checkQuorum(checkQuorum);
   }
 
+  /** Nobody asks again, or for anything else, until the run is healed: the group is on its own. */
+  public void goAway() {
+    areGone = true;
+    errands.forEach(Errand::givesUp);
+  }
+
   /** Whether any of them has ever asked for something. */
   public boolean haveWorked() {
     return haveWorked;
@@ -88,7 +95,9 @@ public final class Operators {
   public NamedMembers.@Nullable Committed read() {
     List<NamedMembers.Committed> history = protocol.members().history();
     boolean isBusy = errands.stream().filter(errand -> !errand.isEnded()).count() >= MOST_AT_ONCE;
-    return history.isEmpty() || isBusy ? null : history.get(history.size() - 1);
+    return history.isEmpty() || isBusy || (areGone && !cluster.isHealed())
+        ? null
+        : history.get(history.size() - 1);
   }
 
   /** Whether that machine may get an empty disk: nothing names it, and nobody needs it. */

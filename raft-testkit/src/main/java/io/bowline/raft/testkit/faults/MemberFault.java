@@ -86,6 +86,17 @@ public sealed interface MemberFault extends Fault {
   }
 
   /**
+   * All voters but two become learners, and then the leader does: its last entry reaches nobody,
+   * and it starts anew with the longer log (thesis §4.2.2). Afterwards all are promoted again.
+   */
+  record LastOfTwo() implements MemberFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      return Abdication.begin(cluster);
+    }
+  }
+
+  /**
    * One voter is away while all others are replaced, one after the other: it comes back to a group
    * of which it knows nobody (identity 14).
    *

@@ -35,6 +35,7 @@ final class MemberMix {
     mix.plague(
         random.nextInt(6) == 0, mean, () -> new OperatorFault.Demote(mix.anyNode()), 0.5, 10);
     mix.plague(random.nextInt(4) == 0, mean, () -> new OperatorFault.LoneMove(mix.anyNode()), 3, 8);
+    mix.once(random.nextInt(12) == 0, 6 * SECOND, MemberFault.LastOfTwo::new, 8, 12);
     boolean hasSpares = cluster.size() > cluster.protocol().foundings().founders();
     mix.plague(
         hasSpares || random.nextInt(6) == 0,

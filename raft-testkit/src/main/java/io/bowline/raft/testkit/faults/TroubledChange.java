@@ -76,6 +76,9 @@ final class TroubledChange {
       if (random.nextInt(4) == 0) {
         errand.givesUp();
       }
+      if (random.nextInt(4) == 0) {
+        errand.then(outcome -> later(random.logUniform(MILLI, SECOND), this::addRemoved));
+      }
       befall(trouble, read, errand, node);
     }
   }
@@ -131,6 +134,17 @@ final class TroubledChange {
     }
   }
 
+  /** An operator who has removed the wrong one. */
+  private void addRemoved() {
+    NamedMembers.Committed read = cluster.operators().read();
+    if (read != null) {
+      ask(
+          read,
+          new WishDraw(cluster, read.membership(), random).draw(WishKind.ADD_REMOVED).changes(),
+          false);
+    }
+  }
+
   private void rival(NamedMembers.Committed read) {
     WishKind[] kinds = WishKind.values();
     WishDraw draw = draw(read, kinds[random.nextInt(kinds.length)]);
@@ -166,6 +180,9 @@ final class TroubledChange {
           .marks()
           .hit(
               entry.membership().isJoint() ? MemberMark.LEADER_DIED_BEFORE_COMMIT_OF_JOINT : other);
+    }
+    if (entry.membership().isJoint() && random.nextInt(3) == 0) {
+      cluster.operators().goAway();
     }
     kill(cluster.leaderSlot());
   }
