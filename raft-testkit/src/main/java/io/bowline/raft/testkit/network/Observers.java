@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class Observers {
   private final List<SimulatedNetwork.Observer> all = new ArrayList<>();
 
-  private IntFunction<@Nullable Peer> directories = slot -> null;
+  private @Nullable IntFunction<@Nullable Peer> directories;
 
   /** Says which directory is on each machine: what is sent to another one of its id is not seen. */
   public void directoriesAre(IntFunction<@Nullable Peer> known) {
@@ -27,9 +27,10 @@ public final class Observers {
   }
 
   /** A leader speaks to two directories of one id while one takes the other's place. */
-  boolean isGone(int slot, Peer directory) {
-    Peer there = directories.apply(slot);
-    return there != null && !there.equals(directory);
+  boolean isGone(GroupId group, int slot, Peer directory) {
+    return directories != null
+        && group.equals(Names.GROUP)
+        && !directory.equals(directories.apply(slot));
   }
 
   void add(SimulatedNetwork.Observer observer) {

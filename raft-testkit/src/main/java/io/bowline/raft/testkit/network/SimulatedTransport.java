@@ -149,7 +149,7 @@ final class SimulatedTransport implements Transport {
       return false;
     }
     SimulatedLink link = routes.get(new Route(group, to, !isReply(message), isOfEntries(message)));
-    Integer slot = slotOf(to);
+    Integer slot = slotOf(group, to);
     if (slot != null) {
       network.counts().sent++;
       network.observers().sent(group, slot(), slot, message);
@@ -162,10 +162,10 @@ final class SimulatedTransport implements Transport {
   }
 
   /** Its machine, if it is still there. Who is answered may be in no list of addresses. */
-  private @Nullable Integer slotOf(Peer directory) {
+  private @Nullable Integer slotOf(GroupId group, Peer directory) {
     List<String> places = peers.of(directory.id());
     Integer slot = network.slotOf(places.isEmpty() ? Names.address(directory.id()) : places.get(0));
-    return slot == null || network.observers().isGone(slot, directory) ? null : slot;
+    return slot == null || network.observers().isGone(group, slot, directory) ? null : slot;
   }
 
   /** By the name, so that a new message type needs nothing here. */
