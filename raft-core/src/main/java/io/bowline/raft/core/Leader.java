@@ -235,10 +235,8 @@ final class Leader implements Role {
     }
     replicator.alive(peer);
     goOnChanging();
-    if (state.now() - timePassedAt
-        > state.config
-            .heartbeatNanos()) { // rounds for reads put off the heartbeat that is due, for as long
-      // as reads come
+    // Rounds for reads put off the heartbeat that is due, for as long as reads come.
+    if (state.now() - timePassedAt > state.config.heartbeatNanos()) {
       timePassed();
     }
   }
