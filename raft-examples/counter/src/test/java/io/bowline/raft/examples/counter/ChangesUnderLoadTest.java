@@ -68,6 +68,7 @@ class ChangesUnderLoadTest {
 
   @Test
   void noCallFailsNothingIsLostOrDoubledAndEachGapIsShort() throws Exception {
+    cluster.found();
     warmUp();
     measure("nothing", LEADER_STAYS, () -> {});
     addAFourth();
@@ -91,6 +92,7 @@ class ChangesUnderLoadTest {
 
   /** Until the code of clients and founders is compiled. */
   private void warmUp() {
+    load.connect();
     for (int step = 1; step <= 10; step++) {
       load.rate(RATE * step / 10);
       BadTimes.pass(Duration.ofSeconds(2));
@@ -203,8 +205,14 @@ class ChangesUnderLoadTest {
     return unused++;
   }
 
-  /** A JVM that starts takes processors which elsewhere would be those of another machine. */
+  /**
+   * A JVM that starts takes processors which elsewhere would be those of another machine. The
+   * voters take a snapshot first: the fourth gets the whole log all the same, later ones need not.
+   */
   private void start(int node) throws IOException {
+    for (int voter : voters) {
+      cluster.nodes.process(voter).ask("snapshot", ChangingCluster.PATIENCE);
+    }
     gapBeforeStart = load.takeGap();
     cluster.start(node);
     startGap = Long.toString(load.takeGap().toMillis());

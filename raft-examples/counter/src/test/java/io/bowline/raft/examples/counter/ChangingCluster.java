@@ -24,13 +24,17 @@ final class ChangingCluster implements AutoCloseable {
   private final List<String> flags;
   private final List<String> addresses;
 
-  /** The founders run, and have a leader. */
+  /** On an empty directory; nothing is started. */
   ChangingCluster(String name, List<String> flags) throws IOException {
     Path directory = Path.of("target", "changing", name);
     LocalCluster.wipe(directory);
     this.flags = flags;
     this.nodes = new LocalCluster(directory, MOST, (cluster, number) -> command(number));
     this.addresses = new ArrayList<>(nodes.addresses());
+  }
+
+  /** Returns when the founders have a leader. */
+  void found() throws IOException {
     for (int founder = 0; founder < FOUNDERS; founder++) {
       nodes.start(founder);
     }

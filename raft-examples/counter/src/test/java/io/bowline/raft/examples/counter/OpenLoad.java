@@ -45,6 +45,16 @@ final class OpenLoad implements AutoCloseable {
     pace.start();
   }
 
+  /** Returns when each client has found the leader. */
+  void connect() {
+    for (Caller caller : callers) {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () -> caller.client.queryAndWait(new Command("any", 0)) instanceof Outcome.Committed);
+    }
+  }
+
   void rate(int value) {
     perSecond = value;
   }

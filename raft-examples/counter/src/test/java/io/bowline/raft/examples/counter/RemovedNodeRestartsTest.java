@@ -23,6 +23,7 @@ class RemovedNodeRestartsTest {
   @Test
   void itStaysOutSaysWhyAndDisturbsNobody() throws IOException {
     try (ChangingCluster cluster = new ChangingCluster("removed-restarts", FLAGS)) {
+      cluster.found();
       int leader = cluster.leader();
       int removed = (leader + 1) % ChangingCluster.FOUNDERS;
       int other = (leader + 2) % ChangingCluster.FOUNDERS;
