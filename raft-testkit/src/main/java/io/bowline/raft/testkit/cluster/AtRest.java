@@ -155,8 +155,12 @@ public final class AtRest {
     String excess =
         RestCosts.of(WATCH_NANOS, peers(), groups, node.settings().bounds())
             .with(broken, simulation.counts().largest())
-            .excess(spent, node.leads());
+            .excess(spent, node.leads() || leadsNeighbourAlone(node));
     return excess == null ? null : cluster.id(node.slot()) + " costs " + excess;
+  }
+
+  private boolean leadsNeighbourAlone(SimulatedNode node) {
+    return groups > 1 && node.slot() == 0 && cluster.protocol().foundings().founders() == 1;
   }
 
   private void requireLean(SimulatedNode node, boolean allAnswer) {

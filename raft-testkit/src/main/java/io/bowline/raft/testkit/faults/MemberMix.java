@@ -18,6 +18,9 @@ final class MemberMix {
               Stream.of(WishKind.ADD, WishKind.PROMOTE, WishKind.REMOVE, WishKind.REPLACE))
           .toList();
 
+  /** The last one spares most wishes: it strikes those that remove somebody, within the budget. */
+  private static final List<Trouble> OFTEN = List.of(Trouble.LEADER_DIES, Trouble.BACK_AS_COPY);
+
   private final FaultMix mix;
   private final Nemesis nemesis;
   private final Cluster cluster;
@@ -57,8 +60,8 @@ final class MemberMix {
 
   private Fault change() {
     Trouble[] all = Trouble.values();
-    Trouble often = random.nextBoolean() ? Trouble.NONE : Trouble.LEADER_DIES;
-    Trouble trouble = random.nextInt(3) == 0 ? often : all[random.nextInt(all.length)];
+    Trouble often = OFTEN.get(random.nextInt(OFTEN.size()));
+    Trouble trouble = random.nextInt(5) < 2 ? often : all[random.nextInt(all.length)];
     return new MemberFault.Change(
         KINDS.get(random.nextInt(KINDS.size())), trouble, random.nextLong(1L << 32));
   }

@@ -110,6 +110,7 @@ final class TroubledChange {
   private void befall(Trouble trouble, NamedMembers.Committed read, Errand errand, int node) {
     switch (trouble) {
       case NONE, STALE -> {}
+      case BACK_AS_COPY -> copyAll(read, errand);
       case LEADER_DIES -> atAppend(errand, this::leaderDies);
       case LEADER_IS_CUT_OFF -> atAppend(errand, entry -> cutOff(cluster.leaderSlot(), -1));
       case LEADER_REACHES_ONE -> atAppend(errand, entry -> cutOff(cluster.leaderSlot(), node));
@@ -124,7 +125,7 @@ final class TroubledChange {
       case NODE_IS_AWAY -> kill(node);
       case NODE_IS_CUT_OFF -> cutOff(node, -1);
       case OTHER_IS_AWAY -> otherIsAway(read, errand, node);
-      case BACK_AS_COPY -> copyAll(read, errand);
+
       case CANCELLED -> cancel(errand);
       case RIVAL -> later(random.logUniform(MILLI / 10, 300 * MILLI), () -> rival(read));
       case TWIN ->

@@ -1,0 +1,64 @@
+package io.bowline.raft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.checks.Majorities;
+import io.bowline.raft.testkit.checks.MemberMark;
+import io.bowline.raft.testkit.faults.Fault;
+import io.bowline.raft.testkit.faults.MemberFault;
+import io.bowline.raft.testkit.simulation.Names;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** The storms of the membership come as far as they are meant to. */
+class MemberFaultTest {
+  private final SimulatedCluster cluster = SimulatedCluster.of(3).withSpares(1);
+
+  MemberFaultTest() {
+    cluster.serve(Diary::new, Codec.utf8(), Codec.utf8()).write("sun");
+    cluster.settle();
+  }
+
+  private Set<String> marksBehind(Fault storm) {
+    cluster.strike(storm);
+    cluster.letPass(Duration.ofSeconds(12));
+    return cluster.cluster().simulation().marks().seen().keySet();
+  }
+
+  @Test
+  void theLastOfTwoIsElectedAsALearnerAndAllVoteAgain() {
+    int leader = Names.slot(cluster.leader());
+    List<Long> terms = new ArrayList<>();
+    cluster
+        .cluster()
+        .network()
+        .observe(
+            (from, to, message) -> {
+              Membership own = cluster.cluster().protocol().node(from).effective();
+              if (from == leader
+                  && message instanceof Message.RequestVote
+                  && own != null
+                  && Majorities.incoming(own).size() == 1
+                  && !own.isJoint()) {
+                terms.add(message.term());
+              }
+            });
+
+    assertThat(marksBehind(new MemberFault.LastOfTwo())).contains(MemberMark.PROMOTED.text());
+
+    assertThat(terms).isNotEmpty();
+    assertThat(Majorities.incoming(cluster.membership())).hasSize(3);
+  }
+
+  @Test
+  void allOthersAreReplaced() {
+    assertThat(marksBehind(new MemberFault.Exodus(1)))
+        .contains(MemberMark.ALL_OTHERS_REPLACED.text());
+  }
+}
