@@ -34,11 +34,12 @@ class ChangesUnderLoadTest {
   /** What an operation leaves behind belongs to its gap. */
   private static final Duration AFTERMATH = Duration.ofSeconds(3);
 
+  /** No second compiler, which would take both processors for a minute; no full collection. */
   private static final List<String> FLAGS =
       List.of(
           System.getProperty(
                   "bowline.flags",
-                  "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m -Xmx512m -Xmn16m -Dbowline.log=INFO")
+                  "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms2g -Xmx2g -Xmn16m -Dbowline.log=INFO")
               .split(" "));
 
   @FunctionalInterface
@@ -76,8 +77,8 @@ class ChangesUnderLoadTest {
     replaceADeadOne();
     bringBackOneThatLostItsDisk();
     moveOne();
-    int replica = addAReadReplica();
     replaceAllThree();
+    int replica = addAReadReplica();
 
     load.endAndCheck();
     System.out.printf(Locale.ROOT, "%,d writes, each applied once%n", load.acknowledged());

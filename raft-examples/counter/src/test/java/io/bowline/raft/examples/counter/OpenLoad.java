@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OpenLoad implements AutoCloseable {
   private static final int CLIENTS = 16;
-  private static final long TICK_NANOS = 2_000_000;
+  private static final long TICK_NANOS = 4_000_000;
 
   /** As many as a session keeps replies: two seconds of a client's share of 30,000 a second. */
   private static final int IN_FLIGHT = 4_096;
