@@ -39,7 +39,8 @@ class ChangesUnderLoadTest {
       List.of(
           System.getProperty(
                   "bowline.flags",
-                  "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms2g -Xmx2g -Xmn16m -Dbowline.log=INFO")
+                  "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms2g -Xmx2g -Xmn16m"
+                      + " -XX:MetaspaceSize=256m -Xlog:disable -Xlog:gc:stderr:time -Dbowline.log=INFO")
               .split(" "));
 
   @FunctionalInterface

@@ -8,6 +8,7 @@ import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
 import io.bowline.raft.model.Outcome;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -22,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class OpenLoad implements AutoCloseable {
   private static final int CLIENTS = 16;
+
+  /** Longer gaps are told with their time, by which the logs of the nodes explain them. */
+  private static final long TOLD_NANOS = 60_000_000;
+
   private static final long TICK_NANOS = 4_000_000;
 
   /** As many as a session keeps replies: two seconds of a client's share of 30,000 a second. */
@@ -139,8 +144,11 @@ final class OpenLoad implements AutoCloseable {
     private void ended(@Nullable Outcome<List<Count>> outcome, @Nullable Throwable thrown) {
       if (outcome instanceof Outcome.Committed<List<Count>> done) {
         long now = System.nanoTime();
-        longestNanos.accumulateAndGet(
-            now - lastAckNanos.getAndAccumulate(now, Math::max), Math::max);
+        long gap = now - lastAckNanos.getAndAccumulate(now, Math::max);
+        longestNanos.accumulateAndGet(gap, Math::max);
+        if (gap > TOLD_NANOS) {
+          System.err.println("a gap of " + gap / 1_000_000 + " ms ended at " + Instant.now());
+        }
         synchronized (told) {
           told.set(Math.toIntExact(done.reply().get(0).value()));
         }
