@@ -34,12 +34,16 @@ class ChangesUnderLoadTest {
   /** What an operation leaves behind belongs to its gap. */
   private static final Duration AFTERMATH = Duration.ofSeconds(3);
 
-  /** No second compiler, which would take both processors for a minute; no full collection. */
+  /**
+   * No second compiler, which would take both processors for a minute. No full collection, and no
+   * first touch of memory within one: in a virtual machine that takes 50 ms a megabyte.
+   */
   private static final List<String> FLAGS =
       List.of(
           System.getProperty(
                   "bowline.flags",
-                  "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms2g -Xmx2g -Xmn16m"
+                  "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m -Xmx768m -Xmn16m"
+                      + " -XX:+AlwaysPreTouch"
                       + " -XX:MetaspaceSize=256m -Xlog:disable -Xlog:gc:stderr:time -Dbowline.log=INFO")
               .split(" "));
 
