@@ -124,11 +124,20 @@ public final class NodeProcess implements AutoCloseable {
     }
   }
 
+  /** Gives all of its threads that niceness; only root may lower it again. */
+  public void nice(int value) {
+    String threads = "$(ls /proc/" + pid() + "/task)"; // one may end meanwhile
+    run("sh", "-c", "renice " + value + " -p " + threads + " >/dev/null 2>&1; true");
+  }
+
   private void signal(String name) {
+    run("kill", "-" + name, Long.toString(pid()));
+  }
+
+  private static void run(String... command) {
     try {
-      Process kill = new ProcessBuilder("kill", "-" + name, Long.toString(pid())).start();
-      if (kill.waitFor() != 0) {
-        throw new IllegalStateException("kill -" + name + " " + pid() + " failed");
+      if (new ProcessBuilder(command).start().waitFor() != 0) {
+        throw new IllegalStateException(String.join(" ", command) + " failed");
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -56,6 +56,7 @@ class ChangesUnderLoadTest {
   private final List<String> overBound = new ArrayList<>();
   private int unused = ChangingCluster.FOUNDERS;
   private String startGap = "";
+  private final List<NodeProcess> catchingUp = new ArrayList<>();
   private Duration gapBeforeStart = Duration.ZERO;
   private ChangingCluster cluster;
   private OpenLoad load;
@@ -212,8 +213,10 @@ class ChangesUnderLoadTest {
   }
 
   /**
-   * A JVM that starts takes processors which elsewhere would be those of another machine. The
-   * voters take a snapshot first: the fourth gets the whole log all the same, later ones need not.
+   * A JVM that starts takes processors which elsewhere would be those of another machine. So does
+   * one that catches up: under root it gets only what the others leave, until its change is done.
+   * The voters take a snapshot first: the fourth gets the whole log all the same, later ones need
+   * not.
    */
   private void start(int node) throws IOException {
     for (int voter : voters) {
@@ -221,6 +224,10 @@ class ChangesUnderLoadTest {
     }
     gapBeforeStart = load.takeGap();
     cluster.start(node);
+    if (System.getProperty("user.name").equals("root")) {
+      catchingUp.add(cluster.nodes.process(node));
+      catchingUp.forEach(process -> process.nice(19));
+    }
     startGap = Long.toString(load.takeGap().toMillis());
   }
 
@@ -230,6 +237,8 @@ class ChangesUnderLoadTest {
     long before = load.acknowledged();
     step.run();
     long done = System.nanoTime();
+    catchingUp.forEach(process -> process.nice(0));
+    catchingUp.clear();
     BadTimes.pass(AFTERMATH);
     long gap = Math.max(load.takeGap().toMillis(), gapBeforeStart.toMillis());
     double rate = (load.acknowledged() - before) * 1e9 / (System.nanoTime() - begin);
