@@ -123,7 +123,8 @@ final class AnyRecord {
     List<Class<?>> types = new ArrayList<>();
     for (RecordComponent component : type.getRecordComponents()) {
       boolean isNumber =
-          GroupWord.class.isAssignableFrom(type) && component.getName().equals("number");
+          GroupWord.class.isAssignableFrom(type)
+              && List.of("number", "index").contains(component.getName());
       Arbitrary<?> value = isNumber ? ordinals() : any(component.getGenericType());
       values.add(value.asGeneric());
       types.add(component.getType());
