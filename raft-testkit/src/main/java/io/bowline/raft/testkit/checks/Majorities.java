@@ -7,7 +7,7 @@ import io.bowline.raft.model.Peer;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Who is a majority (§6), said without the core's own arithmetic, which may be what is wrong. */
+/** Majorities (§6), counted without the core's own arithmetic, which may be what is wrong. */
 public final class Majorities {
   private Majorities() {}
 

@@ -17,8 +17,8 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator has asked for, and what that means by the words of {@code RaftAdmin} alone:
- * which differences between two memberships it explains, and of which one it is true.
+ * An operator's wish, and what it means by the words of {@code RaftAdmin} alone: which differences
+ * between two memberships it explains, and of which one it is true.
  */
 public final class Wish {
   private final List<MemberChange> changes;

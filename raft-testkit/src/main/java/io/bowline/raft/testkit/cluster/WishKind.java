@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.cluster;
 
-/** What an operator wants; of whom, he decides when he reads the membership. */
+/** The kinds of an operator's wish; of whom, he decides when he reads the membership. */
 public enum WishKind {
   ADD,
   ADD_LEARNER,

@@ -25,7 +25,7 @@ public sealed interface MemberFault extends Fault {
     return FaultArea.OPERATOR;
   }
 
-  /** What befalls a change. */
+  /** The ways in which a change is hindered. */
   enum Trouble {
     /** Nothing but what else strikes. */
     NONE,
