@@ -1,6 +1,7 @@
 package io.bowline.raft.examples.counter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.Snapshottable;
@@ -10,7 +11,6 @@ import io.bowline.raft.model.Codec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 final class Counters
     implements StateMachine<Counters.Command, List<Counters.Count>>, Snapshottable {
   static final Codec<Command> COMMANDS = Codec.of(Command::encode, Command::decode);
-  static final Codec<List<Count>> COUNTS = Codec.of(Count::encode, Count::decode);
+  static final Codec<List<Count>> COUNTS = Codec.of(c -> Count.encode(c.stream()), Count::decode);
   private volatile PersistentMap<Count> counts = PersistentMap.empty(); // reports read it too
 
   /** Adds to a name. As a query: that name's count, or without a name the highest so many. */
@@ -30,36 +30,20 @@ final class Counters
 
     static Command decode(ByteBuffer bytes) {
       long number = bytes.getLong();
-      return new Command(text(bytes), number);
+      return new Command(UTF_8.decode(bytes).toString(), number);
     }
   }
 
   /** A counter; many are a line of text each. */
   record Count(String name, long value) {
-    static byte[] encode(List<Count> counts) {
-      StringBuilder text = new StringBuilder();
-      for (Count count : counts) {
-        text.append(text.isEmpty() ? "" : "\n").append(count.value).append(' ').append(count.name);
-      }
-      return text.toString().getBytes(UTF_8);
+    static byte[] encode(Stream<Count> counts) {
+      return counts.map(c -> c.value + " " + c.name).collect(joining("\n")).getBytes(UTF_8);
     }
 
     static List<Count> decode(ByteBuffer bytes) {
-      List<Count> counts = new ArrayList<>();
-      for (String line : text(bytes).split("\n", -1)) {
-        int space = line.indexOf(' ');
-        if (space > 0) {
-          counts.add(new Count(line.substring(space + 1), Long.parseLong(line, 0, space, 10)));
-        }
-      }
-      return counts;
+      Stream<String[]> lines = UTF_8.decode(bytes).toString().lines().map(s -> s.split(" ", 2));
+      return lines.map(line -> new Count(line[1], Long.parseLong(line[0]))).toList();
     }
-  }
-
-  private static String text(ByteBuffer bytes) {
-    byte[] utf8 = new byte[bytes.remaining()];
-    bytes.get(utf8);
-    return new String(utf8, UTF_8);
   }
 
   @Override
@@ -85,7 +69,7 @@ final class Counters
   @Override
   public StateSnapshot snapshot() {
     PersistentMap<Count> now = counts; // which never changes
-    return out -> out.write(Count.encode(now.values().toList()));
+    return out -> out.write(Count.encode(now.values()));
   }
 
   @Override
