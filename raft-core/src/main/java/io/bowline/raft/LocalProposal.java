@@ -32,7 +32,7 @@ final class LocalProposal<R> extends Proposal {
   @SuppressWarnings("unchecked") // CommittedBatch.reply takes nothing but an R
   protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
     if (reply != null) {
-      outcome.complete(new Outcome.Committed<>(index, (R) reply));
+      outcome.complete(new Outcome.Committed<>(node.founding(), index, (R) reply));
       return;
     }
     if (encoded == null) {
@@ -45,7 +45,7 @@ final class LocalProposal<R> extends Proposal {
       unknown("it was applied at index " + index + ", but its reply does not decode: " + e);
       return;
     }
-    outcome.complete(new Outcome.Committed<>(index, decoded));
+    outcome.complete(new Outcome.Committed<>(node.founding(), index, decoded));
   }
 
   @Override

@@ -25,7 +25,7 @@ final class LocalQuery<C, R> extends Query {
   protected Answer run(long lastApplied) {
     try {
       R answer = node.adapter().query(query);
-      return new Answer(() -> outcome.complete(new Outcome.Committed<>(lastApplied, answer)), 0);
+      return new Answer(() -> outcome.complete(new Outcome.Committed<>(node.founding(), lastApplied, answer)), 0);
     } catch (Exception | Error e) {
       Refusal why = StateMachineAdapter.queryThrew(e);
       return new Answer(() -> refused(why), 0);

@@ -1,5 +1,11 @@
 package io.bowline.raft;
 
+import java.util.Objects;
+
+import io.bowline.raft.model.FoundingId;
+
+import io.bowline.raft.model.ReadMode;
+
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
@@ -197,6 +203,11 @@ public final class RaftNode<C, R> implements AutoCloseable {
   void requests(List<ClientRequest> batch, Greetings greetings, ReplyBuffer replies) {
     new ClientRequests<>(this, adapter, config, host.environment().nanoTime(), replies)
         .take(batch, greetings);
+  }
+
+  /** For an outcome that has an index: nothing has one before the founding. */
+  FoundingId founding() {
+    return Objects.requireNonNull(runtime.foundingId());
   }
 
   NodeRuntime runtime() {

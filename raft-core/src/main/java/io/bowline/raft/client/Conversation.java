@@ -270,7 +270,7 @@ final class Conversation {
     if (call.ended()) {
       return;
     }
-    Outcome<Payload> outcome = new Outcome.Committed<>(answer.index(), answer.reply());
+    Outcome<Payload> outcome = new Outcome.Committed<>(Objects.requireNonNull(pinned.founding()), answer.index(), answer.reply());
     if (call == opening) {
       call.outcome = outcome;
       opening = null;

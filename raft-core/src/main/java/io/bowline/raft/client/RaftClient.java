@@ -285,7 +285,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
     private Outcome<R> decoded(Outcome<Payload> ending) {
       if (ending instanceof Outcome.Committed<Payload> done) {
         try {
-          return new Outcome.Committed<>(done.index(), codec.decode(done.reply().view()));
+          return new Outcome.Committed<>(done.founding(), done.index(), codec.decode(done.reply().view()));
         } catch (RuntimeException | Error thrown) {
           return undecodable(done.index(), thrown);
         }

@@ -217,7 +217,7 @@ final class Follower implements Role {
             beat.replication(),
             beat.round(),
             state.applied(),
-            !state.disk.hasRoom()));
+            !state.disk.hasRoom(), 0));
     if (state.hasLostState()) {
       state.sendWhenBallotDurable(
           sender,

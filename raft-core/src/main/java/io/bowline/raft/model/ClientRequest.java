@@ -38,6 +38,13 @@ public sealed interface ClientRequest {
   record Command(long id, GroupId group, long timeoutNanos, SessionHeader session, Payload command)
       implements ClientRequest {}
 
-  /** A linearizable query. */
-  record Query(long id, GroupId group, long timeoutNanos, Payload query) implements ClientRequest {}
+  /** A query whose answer is as fresh as its mode says. */
+  record Query(long id, GroupId group, long timeoutNanos, Payload query, ReadMode mode)
+      implements ClientRequest {
+
+    /** A linearizable one. */
+    public Query(long id, GroupId group, long timeoutNanos, Payload query) {
+      this(id, group, timeoutNanos, query, ReadMode.linearizable());
+    }
+  }
 }

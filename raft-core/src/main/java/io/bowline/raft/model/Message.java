@@ -100,16 +100,33 @@ public sealed interface Message {
    *
    * @param applied the last index whose effect is in its state machine
    * @param full whether its disk has no room, so that it takes no entries (durability D-e)
+   * @param promisedNanos for so long it votes for nobody (protocol 31); 0 promises nothing
    */
   record HeartbeatReply(
-      NodeId from, long term, int replication, long round, long applied, boolean full)
+      NodeId from, long term, int replication, long round, long applied, boolean full, long promisedNanos)
       implements Message {
     /** Of a node that has room, and has applied nothing. */
     public HeartbeatReply(NodeId from, long term, int replication, long round) {
-      this(from, term, replication, round, 0, false);
+      this(from, term, replication, round, 0, false, 0);
     }
   }
 
   /** The leader goes, and this voter has all of its log: it campaigns at once (thesis §3.10). */
   record TimeoutNow(NodeId from, long term) implements Message {}
+
+  /** The leader uses no lease for the rest of its term: promises bind no more (protocol 32). */
+  record Release(NodeId from, long term) implements Message {}
+
+  /** An answer to {@link Release}: it would vote. */
+  record ReleaseReply(NodeId from, long term) implements Message {}
+
+  /**
+   * A member asks its leader up to where it must apply to answer the reads that wait (protocol 33).
+   *
+   * @param question never used again by that directory
+   */
+  record ReadIndex(NodeId from, long term, long question) implements Message {}
+
+  /** So much was committed at a round that began after the question came, and was confirmed. */
+  record ReadIndexReply(NodeId from, long term, long question, long index) implements Message {}
 }

@@ -25,7 +25,11 @@ final class MessageCheck {
     } else if (message instanceof Message.Heartbeat beat) {
       return ofReplication(beat.replication(), beat.round(), beat.commit(), beat.leaseNanos());
     } else if (message instanceof Message.HeartbeatReply reply) {
-      return ofReplication(reply.replication(), reply.round(), reply.applied());
+      return ofReplication(reply.replication(), reply.round(), reply.applied(), reply.promisedNanos());
+    } else if (message instanceof Message.ReadIndex ask) {
+      return numbers(ask.question());
+    } else if (message instanceof Message.ReadIndexReply reply) {
+      return numbers(reply.question(), reply.index());
     } else if (message instanceof Message.SnapshotReply reply) {
       return ofReplication(reply.replication(), reply.offset());
     } else if (message instanceof Message.StateLostReply reply) {
@@ -33,7 +37,7 @@ final class MessageCheck {
     } else if (message instanceof Message.SnapshotChunk chunk) {
       return ofChunk(chunk);
     }
-    return null; // votes say yes or no, TimeoutNow nothing
+    return null; // votes say yes or no, the words of a hand-over nothing
   }
 
   private static @Nullable String ofLast(EntryId last, long term) {

@@ -9,8 +9,12 @@ import org.jspecify.annotations.Nullable;
  * @param <R> what the state machine answers
  */
 public sealed interface Outcome<R> {
-  /** Applied (or, a read, answered) at {@code index}; {@code reply} is the state machine's. */
-  record Committed<R>(long index, R reply) implements Outcome<R> {}
+  /**
+   * Applied (or, a read, answered) at {@code index}; {@code reply} is the state machine's.
+   *
+   * @param founding of the group whose log has that index: a group that is founded anew counts anew
+   */
+  record Committed<R>(FoundingId founding, long index, R reply) implements Outcome<R> {}
 
   /** Never applied and never will be: safe to propose again if {@code refusal} is retryable. */
   record NotCommitted<R>(Refusal refusal, @Nullable NodeId leader) implements Outcome<R> {

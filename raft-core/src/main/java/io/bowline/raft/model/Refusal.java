@@ -45,6 +45,22 @@ public sealed interface Refusal {
     }
   }
 
+  /** A read or a watch waited for {@code index}; at its deadline only {@code applied} was. */
+  record NotYet(long index, long applied) implements Refusal {
+    @Override
+    public boolean retryable() {
+      return true;
+    }
+  }
+
+  /** No leader has confirmed a read to this member for an election timeout: ask another one. */
+  record Unconfirmed(String detail) implements Refusal {
+    @Override
+    public boolean retryable() {
+      return true;
+    }
+  }
+
   /** The session is not known any more, and this command was never sent before. */
   record SessionExpired(long session) implements Refusal {
     @Override

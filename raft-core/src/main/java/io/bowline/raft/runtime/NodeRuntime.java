@@ -57,7 +57,8 @@ public final class NodeRuntime {
   private final Retirement retirement;
   private final DirectoryState own;
   private final GreetingStageListener founding;
-  private volatile boolean founded;
+  /** Null until the founding is complete. Kept, for it is a hash, and every call asks for it. */
+  private volatile @Nullable FoundingId foundingId;
 
   /**
    * Wires a node; {@link #start} sets it going.
@@ -170,7 +171,7 @@ public final class NodeRuntime {
     shared.peers.tell(core.status().effective());
 
     setup.events().membershipChanged(membership());
-    founded = true;
+    foundingId = storage.identity().founding().id();
     stages.apply.begin(record);
     stages.runner.begins(core.status().commitIndex());
     MembershipAt settled = core.status().committed();
@@ -208,7 +209,7 @@ public final class NodeRuntime {
 
   /** By which founding this node serves; null while it is not complete here. Any thread. */
   public @Nullable FoundingId foundingId() {
-    return founded ? storage.identity().founding().id() : null;
+    return foundingId;
   }
 
   // ---- what the transport tells, on its threads
@@ -257,7 +258,7 @@ public final class NodeRuntime {
       return closedRefusal();
     }
     Refusal removed = retirement.refusal();
-    return founded || removed != null ? removed : new Refusal.NotFounded(founding().text());
+    return foundingId != null || removed != null ? removed : new Refusal.NotFounded(founding().text());
   }
 
   private Refusal closedRefusal() {
@@ -266,7 +267,7 @@ public final class NodeRuntime {
 
   /** A peer's message. Any thread. */
   public void received(Message message, Incarnation sender) {
-    if (founded && !end.hasBegun() && shared.mailbox.offer(new Mailbox.Received(message, sender))) {
+    if (foundingId != null && !end.hasBegun() && shared.mailbox.offer(new Mailbox.Received(message, sender))) {
       loop.wakeBorrowing();
     }
   }

@@ -1,5 +1,7 @@
 package io.bowline.raft.transport;
 
+import io.bowline.raft.model.NodeId;
+
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
@@ -23,6 +25,17 @@ public interface TransportHandler {
 
   /** That stream is gone, or carries the group no more: of the peer nothing comes on it. */
   void closed(GroupLink link);
+
+  /**
+   * That peer's process seems to be gone: the stream for votes and heartbeats that this host has
+   * dialled was reset from there or was refused, and no stream of the peer's is left. All that it
+   * has sent was handed over before. Not told of what this host has closed, of a refused handshake
+   * or of a time-out. It is a hint: a transport that never gives it costs an election timeout for
+   * each leader that dies, and one that errs costs a leader at worst (protocol 30).
+   *
+   * @param connection numbers the streams that this transport dials, from 1
+   */
+  default void gone(GroupId group, NodeId peer, long connection) {}
 
   /** A message on a link that was admitted, of the directory it was admitted for. */
   void received(GroupId group, Peer from, Message message);

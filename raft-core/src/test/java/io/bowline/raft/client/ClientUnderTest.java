@@ -1,5 +1,7 @@
 package io.bowline.raft.client;
 
+import io.bowline.raft.model.FoundingId;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ScriptedNodes.Talk;
@@ -46,7 +48,7 @@ abstract class ClientUnderTest {
     talk.openSession(7);
     talk.done(talk.lastRequest(), 8, "");
     time.settle();
-    assertThat(first).isCompletedWithValue(new Outcome.Committed<>(8, ""));
+    assertThat(first).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 8, ""));
     return talk;
   }
 

@@ -1,5 +1,7 @@
 package io.bowline.raft.client;
 
+import io.bowline.raft.model.FoundingId;
+
 import static io.bowline.raft.client.ScriptedNodes.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -144,10 +146,10 @@ class RaftClientCallsTest extends ClientUnderTest {
         new ClientReply.Done(asked.get(first + 2).id(), 11, payload("fine")));
     time.settle();
 
-    assertThat(calls.get(1)).isCompletedWithValue(new Outcome.Committed<>(9, "ok"));
+    assertThat(calls.get(1)).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "ok"));
     assertThat(calls.get(2).join()).isInstanceOf(Outcome.Unknown.class);
     assertThat(calls.get(2).join().toString()).contains("index 10", "StackOverflowError: deep");
-    assertThat(calls.get(3)).isCompletedWithValue(new Outcome.Committed<>(11, "fine"));
+    assertThat(calls.get(3)).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 11, "fine"));
   }
 
   @Test
@@ -164,7 +166,7 @@ class RaftClientCallsTest extends ClientUnderTest {
     Talk talk = nodes.last().open();
     talk.done(talk.lastRequest(), 5, "y");
 
-    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(5, "y"));
+    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 5, "y"));
   }
 
   @Test
@@ -183,7 +185,7 @@ class RaftClientCallsTest extends ClientUnderTest {
     assertThat(waits).isCompletedExceptionally();
     assertThatThrownBy(waits::join).hasRootCauseInstanceOf(IllegalStateException.class);
     assertThat(chained).isCompletedExceptionally();
-    assertThat(other).isCompletedWithValue(new Outcome.Committed<>(9, "x"));
+    assertThat(other).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "x"));
   }
 
   @Test

@@ -238,7 +238,7 @@ class RaftClientLeaderTest extends ClientUnderTest {
 
     assertThat(stranger.received()).hasSize(1);
     assertThat(stranger.closedByClient).isTrue();
-    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(9, "y"));
+    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "y"));
   }
 
   @Test
@@ -285,6 +285,6 @@ class RaftClientLeaderTest extends ClientUnderTest {
     Talk back = nodes.last().open();
     back.done(back.lastRequest(), 9, "y");
     time.settle();
-    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(9, "y"));
+    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "y"));
   }
 }

@@ -1,5 +1,7 @@
 package io.bowline.raft.client;
 
+import io.bowline.raft.model.FoundingId;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,7 +32,7 @@ class RaftClientOutcomeTest extends ClientUnderTest {
     talk.done(asked, 9, "late");
     time.settle();
 
-    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(9, "late"));
+    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "late"));
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.bowline.raft.client;
 
+import io.bowline.raft.model.FoundingId;
+
 import static io.bowline.raft.client.ScriptedNodes.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -30,7 +32,7 @@ class RaftClientSessionTest extends ClientUnderTest {
     assertThat(command.timeoutNanos()).isEqualTo(TIMEOUT.toNanos());
     talk.done(command, 9, "y");
     time.settle();
-    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(9, "y"));
+    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "y"));
   }
 
   @Test
@@ -47,7 +49,7 @@ class RaftClientSessionTest extends ClientUnderTest {
     assertThat(other.lastCommand().session()).isEqualTo(header);
     other.done(other.lastCommand(), 12, "y");
     time.settle();
-    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(12, "y"));
+    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 12, "y"));
     assertThat(client.stats().retries()).isEqualTo(1);
   }
 
@@ -82,8 +84,8 @@ class RaftClientSessionTest extends ClientUnderTest {
         .containsExactly(nodes.header(20, 1, 1), nodes.header(20, 2, 1));
     talk.lastBatch().forEach(request -> talk.done(request, 21, "z"));
     time.settle();
-    assertThat(one).isCompletedWithValue(new Outcome.Committed<>(21, "z"));
-    assertThat(two).isCompletedWithValue(new Outcome.Committed<>(21, "z"));
+    assertThat(one).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 21, "z"));
+    assertThat(two).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 21, "z"));
   }
 
   @Test
@@ -147,7 +149,7 @@ class RaftClientSessionTest extends ClientUnderTest {
     talk.done(talk.lastRequest(), 9, "a");
     time.settle();
 
-    assertThat(read).isCompletedWithValue(new Outcome.Committed<>(9, "a"));
+    assertThat(read).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "a"));
     assertThat(talk.lastRequest()).isInstanceOf(ClientRequest.OpenSession.class);
   }
 

@@ -176,7 +176,7 @@ final class PacketCodec {
               small("replication", in.getHeartbeatReply().getSession()),
               number("round", in.getHeartbeatReply().getRound()),
               number("applied", in.getHeartbeatReply().getApplied()),
-              in.getHeartbeatReply().getFull());
+              in.getHeartbeatReply().getFull(), 0);
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, term);
       case PRE_VOTE ->
           new Message.PreVote(

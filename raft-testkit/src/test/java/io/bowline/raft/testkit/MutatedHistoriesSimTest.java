@@ -1,5 +1,7 @@
 package io.bowline.raft.testkit;
 
+import io.bowline.raft.model.FoundingId;
+
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -264,7 +266,7 @@ class MutatedHistoriesSimTest {
     for (int i = 0; i < said.size(); i++) {
       long serial = i + 1L;
       Seen seen = said.get(i);
-      Outcome<LedgerAnswer> outcome = new Outcome.Committed<>(seen.index(), seen.reply());
+      Outcome<LedgerAnswer> outcome = new Outcome.Committed<>(new FoundingId(0, 0), seen.index(), seen.reply());
       AtomicReference<History.Call<LedgerOp>> call = new AtomicReference<>();
       moments.add(
           new Moment(

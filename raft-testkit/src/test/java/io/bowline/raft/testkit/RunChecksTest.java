@@ -1,5 +1,7 @@
 package io.bowline.raft.testkit;
 
+import io.bowline.raft.model.FoundingId;
+
 import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -166,7 +168,7 @@ class RunChecksTest {
   }
 
   private void answer(History.Call<LedgerOp> call, long index, LedgerAnswer reply) {
-    history.returned(call, new Outcome.Committed<>(index, reply), null);
+    history.returned(call, new Outcome.Committed<>(new FoundingId(0, 0), index, reply), null);
   }
 
   @Test

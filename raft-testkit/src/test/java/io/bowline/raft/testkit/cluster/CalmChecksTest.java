@@ -1,5 +1,7 @@
 package io.bowline.raft.testkit.cluster;
 
+import io.bowline.raft.model.FoundingId;
+
 import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -54,7 +56,7 @@ class CalmChecksTest {
   private void answer(Duration after) {
     CallsInCalm.Asked asked = ask(cluster.leaderSlot());
     simulation.run(after);
-    asked.ended(new Outcome.Committed<>(1, "it"));
+    asked.ended(new Outcome.Committed<>(new FoundingId(0, 0), 1, "it"));
   }
 
   @Test
