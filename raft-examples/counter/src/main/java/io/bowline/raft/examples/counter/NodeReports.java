@@ -15,9 +15,11 @@ import java.util.concurrent.CountDownLatch;
 final class NodeReports {
   private NodeReports() {}
 
-  /** As a child: until the parent goes. Otherwise: until a signal ends the process. */
+  /** Until a signal ends the process, or a child's parent goes. */
   static void serve(RaftHost host, RaftNode<?, ?> node, Counters counters, boolean child)
       throws IOException, InterruptedException {
+    // on SIGTERM and Ctrl-C: a leader that is closed hands over, and nobody waits for an election
+    Runtime.getRuntime().addShutdownHook(new Thread(host::close, "stop"));
     if (child) {
       AdminConsole console = new AdminConsole(node, System.err::println);
       ParentLink.serve(
@@ -29,7 +31,7 @@ final class NodeReports {
               });
       return;
     }
-    Runtime.getRuntime().addShutdownHook(new Thread(host::close, "stop"));
+
     System.out.println("serving " + node.group() + "; type help, or stop it with Ctrl-C");
     listen(new AdminConsole(node, System.out::println));
     new CountDownLatch(1).await(); // it needs no terminal to serve

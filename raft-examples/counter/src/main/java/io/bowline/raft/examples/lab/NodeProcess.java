@@ -55,7 +55,7 @@ public final class NodeProcess implements AutoCloseable {
     return process.isAlive();
   }
 
-  /** Whether {@link #kill} was called. */
+  /** Whether {@link #kill} or {@link #terminate} was called. */
   public boolean wasKilled() {
     return killed;
   }
@@ -81,6 +81,12 @@ public final class NodeProcess implements AutoCloseable {
     killed = true;
     process.destroyForcibly();
     awaitExit(CLOSE_SECONDS);
+  }
+
+  /** SIGTERM; returns at once, and its stdin stays open. */
+  public void terminate() {
+    killed = true;
+    process.toHandle().destroy();
   }
 
   /** SIGSTOP: it keeps its connections and does nothing. */

@@ -121,6 +121,35 @@ final class NamespaceNetwork implements Network {
     }
   }
 
+  /** Its machine is gone for peers and clients alike, and nobody is told. */
+  void unplug(int node) throws IOException {
+    run("ip link set bowline-o" + node + " nomaster");
+  }
+
+  /** It is back. */
+  void plug(int node) throws IOException {
+    run("ip link set bowline-o" + node + " master " + BRIDGE);
+  }
+
+  /** All that goes to that node passes a line of that speed, behind a queue of so many seconds. */
+  void throttle(int node, long bytesPerSecond, int queueSeconds) throws IOException {
+    String line =
+        " rate " + 8 * bytesPerSecond + " burst 16k limit " + bytesPerSecond * queueSeconds;
+    run("tc qdisc replace dev bowline-o" + node + " root tbf" + line);
+  }
+
+  /** That node's senders fill a queue until packets are lost, as those of most machines do. */
+  void cubic(int node) throws IOException {
+    run(
+        "ip -n "
+            + name(node)
+            + " route change "
+            + NET
+            + "0/24 dev bowline-i"
+            + node
+            + " congctl cubic");
+  }
+
   /** All that was dropped arrives again. */
   void passAll() throws IOException {
     for (int node = 0; node < size; node++) {

@@ -6,15 +6,14 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.lab.Gaps;
+import io.bowline.raft.examples.lab.Pace;
 import io.bowline.raft.model.Outcome;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,30 +23,22 @@ import org.jspecify.annotations.Nullable;
 final class OpenLoad implements AutoCloseable {
   private static final int CLIENTS = 16;
 
-  /** Longer gaps are told with their time, by which the logs of the nodes explain them. */
-  private static final long TOLD_NANOS = 60_000_000;
-
-  private static final long TICK_NANOS = 4_000_000;
-
   /** As many as a session keeps replies: two seconds of a client's share of 30,000 a second. */
   private static final int IN_FLIGHT = 4_096;
 
-  private final Bursts transport = new Bursts(ClientCommands.TRANSPORT);
+  private final Pace pace = new Pace(ClientCommands.TRANSPORT);
   private final List<Caller> callers = new ArrayList<>();
-  private final Thread pace = new Thread(this::pace, "open load");
+
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failed = new LongAdder();
-  private final AtomicLong lastAckNanos = new AtomicLong(System.nanoTime());
-  private final AtomicLong longestNanos = new AtomicLong();
+  private final Gaps gaps = new Gaps();
   private volatile String lastFailure = "none";
-  private volatile int perSecond;
-  private volatile boolean stopped;
 
   OpenLoad(List<String> addresses) {
     for (int i = 0; i < CLIENTS; i++) {
       callers.add(new Caller("client-%017d".formatted(i), addresses));
     }
-    pace.start();
+    pace.start(callers);
   }
 
   /** Returns when each client has found the leader. */
@@ -61,27 +52,12 @@ final class OpenLoad implements AutoCloseable {
   }
 
   void rate(int value) {
-    perSecond = value;
-  }
-
-  /** In each tick one client sends all that has become due, in one message. */
-  private void pace() {
-    long before = System.nanoTime();
-    double due = 0;
-    for (int turn = 0; !stopped; turn++) {
-      LockSupport.parkNanos(TICK_NANOS);
-      long now = System.nanoTime();
-      due += (now - before) * 1e-9 * perSecond;
-      before = now;
-      callers.get(turn % CLIENTS).send((int) due);
-      due %= 1;
-    }
+    pace.rate(value);
   }
 
   /** The longest time without an acknowledgement since this was asked last. */
   Duration takeGap() {
-    long open = System.nanoTime() - lastAckNanos.get();
-    return Duration.ofNanos(Math.max(longestNanos.getAndSet(0), open));
+    return gaps.take();
   }
 
   long acknowledged() {
@@ -94,8 +70,7 @@ final class OpenLoad implements AutoCloseable {
 
   /** Sends no more; each call was committed, and each counter holds what its client sent. */
   void endAndCheck() throws InterruptedException {
-    stopped = true;
-    pace.join();
+    pace.close();
     long sent = callers.stream().mapToLong(caller -> caller.sent).sum();
     await().atMost(Duration.ofSeconds(20)).until(() -> acknowledged() + failed() == sent);
     assertThat(failed()).as("calls that failed; the last: %s", lastFailure).isZero();
@@ -106,11 +81,11 @@ final class OpenLoad implements AutoCloseable {
 
   @Override
   public void close() {
-    stopped = true;
+    pace.close();
     callers.forEach(caller -> caller.client.close());
   }
 
-  private final class Caller {
+  private final class Caller implements Runnable {
     private final Command add;
     private final RaftClient<Command, List<Count>> client;
     private final BitSet told = new BitSet();
@@ -124,31 +99,22 @@ final class OpenLoad implements AutoCloseable {
               .commands(Counters.COMMANDS)
               .replies(Counters.COUNTS)
               .addresses(addresses)
-              .transport(transport)
+              .transport(pace.transport())
               .callbackExecutor(Runnable::run)
               .timeout(Duration.ofSeconds(10))
               .maxInFlight(IN_FLIGHT)
               .open();
     }
 
-    void send(int count) {
-      sent += count;
-      transport.together(
-          () -> {
-            for (int i = 0; i < count; i++) {
-              var unused = client.submit(add).whenComplete(this::ended);
-            }
-          });
+    @Override
+    public void run() {
+      sent++;
+      var unused = client.submit(add).whenComplete(this::ended);
     }
 
     private void ended(@Nullable Outcome<List<Count>> outcome, @Nullable Throwable thrown) {
       if (outcome instanceof Outcome.Committed<List<Count>> done) {
-        long now = System.nanoTime();
-        long gap = now - lastAckNanos.getAndAccumulate(now, Math::max);
-        longestNanos.accumulateAndGet(gap, Math::max);
-        if (gap > TOLD_NANOS) {
-          System.err.println("a gap of " + gap / 1_000_000 + " ms ended at " + Instant.now());
-        }
+        gaps.acknowledged(System.nanoTime());
         synchronized (told) {
           told.set(Math.toIntExact(done.reply().get(0).value()));
         }

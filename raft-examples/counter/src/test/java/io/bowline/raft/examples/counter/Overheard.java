@@ -3,6 +3,7 @@ package io.bowline.raft.examples.counter;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
@@ -119,6 +120,11 @@ final class Overheard {
           throw new IllegalStateException("a damaged frame");
         }
         handler.received(group, from, message);
+      }
+
+      @Override
+      public void gone(GroupId group, NodeId peer, long connection) {
+        handler.gone(group, peer, connection);
       }
 
       @Override

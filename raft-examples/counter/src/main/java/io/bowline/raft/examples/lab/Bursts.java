@@ -1,4 +1,4 @@
-package io.bowline.raft.examples.counter;
+package io.bowline.raft.examples.lab;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.model.ClientRequest;

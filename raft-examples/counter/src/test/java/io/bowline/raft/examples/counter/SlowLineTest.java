@@ -1,0 +1,145 @@
+package io.bowline.raft.examples.counter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.examples.counter.Counters.Command;
+import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.model.Outcome;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * A slow line with a deep queue in front of it: a sender that fills the queue makes its own
+ * heartbeats wait for seconds. Whatever has to pass, they come within an election timeout.
+ */
+@Tag("long")
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+class SlowLineTest {
+  private static final long BYTES_PER_SECOND = 512 << 10;
+  private static final int QUEUE_SECONDS = 10;
+  private static final int BACKLOG_BYTES = 6 << 20;
+  private static final int ENTRY_BYTES = 16 << 10;
+
+  private NamespaceNetwork network;
+
+  @BeforeEach
+  void needsNamespaces() throws IOException {
+    assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
+    network = new NamespaceNetwork(ChaosCluster.SIZE);
+    for (int node = 0; node < ChaosCluster.SIZE; node++) {
+      network.cubic(node);
+    }
+  }
+
+  @Test
+  void aFollowerCatchesUpByEntries() throws Exception {
+    assertThat(catchUp("by entries", List.of()).number("snapshot")).isZero();
+  }
+
+  @Test
+  void aFollowerCatchesUpByASnapshot() throws Exception {
+    List<String> options = List.of("snapshots=500000", "padding=" + BACKLOG_BYTES);
+    assertThat(catchUp("by a snapshot", options).number("snapshot")).isPositive();
+  }
+
+  @Test
+  void anEntryOfFourMebibytesReachesBothFollowers() throws Exception {
+    try (ChaosCluster cluster = new ChaosCluster("slow-line", "real", network);
+        RaftClient<Command, List<Count>> client = client()) {
+      int leader = cluster.awaitLeader();
+      long term = cluster.term(leader);
+      int[] followers = IntStream.range(0, ChaosCluster.SIZE).filter(n -> n != leader).toArray();
+      for (int follower : followers) {
+        network.throttle(follower, BYTES_PER_SECOND, QUEUE_SECONDS);
+        cluster.ask(follower, "clear");
+      }
+      long begin = System.nanoTime();
+
+      write(client, 4 << 20);
+
+      for (int follower : followers) {
+        assertHeard(cluster, follower, "an entry of 4 MiB", begin);
+      }
+      assertThat(cluster.term(leader)).as("term").isEqualTo(term);
+    }
+  }
+
+  /** What the follower says of itself when it has caught up. */
+  private Report catchUp(String how, List<String> options) throws Exception {
+    try (ChaosCluster cluster = new ChaosCluster("slow-line", "real", network, node -> options);
+        RaftClient<Command, List<Count>> client = client()) {
+      cluster.nodes.startAll();
+      cluster.awaitWhole();
+      int leader = cluster.awaitLeader();
+      long term = cluster.term(leader);
+      int away = cluster.followerBut(leader);
+      cluster.nodes.process(away).kill();
+      for (int bytes = 0; bytes < BACKLOG_BYTES; bytes += ENTRY_BYTES) {
+        write(client, ENTRY_BYTES);
+      }
+      network.throttle(away, BYTES_PER_SECOND, QUEUE_SECONDS);
+
+      cluster.nodes.start(away);
+      await()
+          .atMost(ChaosCluster.PATIENCE)
+          .until(() -> cluster.ask(away, "status").number("beats") > 0);
+      cluster.ask(away, "clear");
+      Report heard = assertHeard(cluster, away, "catching up " + how, System.nanoTime());
+
+      assertThat(cluster.term(leader)).as("term").isEqualTo(term);
+      return heard;
+    }
+  }
+
+  /** One that would have to be repeated would put twice as much on the line. */
+  private RaftClient<Command, List<Count>> client() {
+    return RaftClient.builder()
+        .group(ClientCommands.GROUP)
+        .commands(Counters.COMMANDS)
+        .replies(Counters.COUNTS)
+        .addresses(network.addresses())
+        .transport(ClientCommands.TRANSPORT)
+        .timeout(ChaosCluster.PATIENCE)
+        .attemptTimeout(ChaosCluster.PATIENCE)
+        .open();
+  }
+
+  private static void write(RaftClient<Command, List<Count>> client, int bytes)
+      throws InterruptedException {
+    Outcome<List<Count>> outcome =
+        client.submitAndWait(new Command("x".repeat(bytes - Long.BYTES), 1));
+    assertThat(outcome).isInstanceOf(Outcome.Committed.class);
+  }
+
+  /** With a pre-vote one follower that hears nothing moves no term: its heartbeats tell more. */
+  private static Report assertHeard(
+      ChaosCluster cluster, int follower, String what, long beginNanos) {
+    cluster.awaitFollowing(follower, ChaosCluster.PATIENCE.multipliedBy(2));
+    Duration took = Duration.ofNanos(System.nanoTime() - beginNanos);
+    Report heard = cluster.ask(follower, "status");
+    System.out.printf(
+        Locale.ROOT,
+        "%s at %d KiB/s: %,d ms; longest time without a heartbeat %,d ms%n",
+        what,
+        BYTES_PER_SECOND >> 10,
+        took.toMillis(),
+        heard.number("gap"));
+    assertThat(took).as("the line is slow").isGreaterThan(Duration.ofSeconds(5));
+    assertThat(heard.number("gap"))
+        .as("longest time without a heartbeat, ms")
+        .isLessThan(ChaosCluster.ELECTION_TIMEOUT.toMillis());
+    return heard;
+  }
+}

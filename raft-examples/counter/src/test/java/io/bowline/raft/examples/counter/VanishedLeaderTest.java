@@ -1,0 +1,85 @@
+package io.bowline.raft.examples.counter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * The leader's machine is gone without a word under an open load: no connection is reset, so only
+ * the election timeout tells. Prints a table. {@code -Dbowline.rate} is the writes a second, {@code
+ * -Dbowline.rounds} how often.
+ */
+@Tag("long")
+@Timeout(value = 30, unit = TimeUnit.MINUTES)
+class VanishedLeaderTest {
+  private static final int RATE = Integer.getInteger("bowline.rate", 13_000);
+  private static final int ROUNDS = Integer.getInteger("bowline.rounds", 5);
+  private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT = ChaosCluster.ELECTION_TIMEOUT;
+  private static final List<String> FLAGS =
+      List.of("-Xms512m", "-Xmn16m", "-XX:+AlwaysPreTouch", "-XX:MetaspaceSize=256m");
+
+  @Test
+  void writesGoOnAfterOneToTwoElectionTimeouts() throws Exception {
+    assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
+    NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
+    List<Duration> gaps = new ArrayList<>();
+    try (ChaosCluster cluster =
+            new ChaosCluster("vanished-leader", "real", network, node -> FLAGS);
+        OpenLoad load = new OpenLoad(network.addresses())) {
+      cluster.nodes.startAll();
+      cluster.awaitWhole();
+      load.connect();
+      for (int step = 1; step <= 10; step++) {
+        load.rate(RATE * step / 10);
+        BadTimes.pass(SECOND);
+      }
+      System.out.println("| round | leader | terms | gap ms |\n|---|---|---|---|");
+      while (gaps.size() < ROUNDS) {
+        gaps.add(vanish(cluster, network, load, gaps.size() + 1));
+      }
+      load.endAndCheck();
+    }
+    // the followers' timers run from the last message, which is a little before the last answer
+    Duration least = TIMEOUT.multipliedBy(9).dividedBy(10);
+    assertThat(gaps).allSatisfy(gap -> assertThat(gap).isBetween(least, TIMEOUT.multipliedBy(2)));
+  }
+
+  private static Duration vanish(
+      ChaosCluster cluster, NamespaceNetwork network, OpenLoad load, int round) throws IOException {
+    int leader = cluster.awaitLeader();
+    long term = cluster.term(leader);
+    load.takeGap();
+    network.unplug(leader);
+    BadTimes.pass(SECOND.dividedBy(2));
+    long before = load.acknowledged();
+    await().atMost(ChaosCluster.PATIENCE).until(() -> load.acknowledged() > before + 2L * RATE);
+    Duration gap = load.takeGap();
+
+    network.plug(leader);
+    long committed = cluster.ask(cluster.awaitLeader(), "status").number("commit");
+    await()
+        .atMost(ChaosCluster.PATIENCE)
+        .until(() -> cluster.ask(leader, "status").number("applied") >= committed);
+    BadTimes.pass(SECOND.multipliedBy(2));
+    System.out.printf(
+        Locale.ROOT,
+        "| %d | %s | %d to %d | %,d |%n",
+        round,
+        cluster.nodes.name(leader),
+        term,
+        cluster.term(leader),
+        gap.toMillis());
+    return gap;
+  }
+}
