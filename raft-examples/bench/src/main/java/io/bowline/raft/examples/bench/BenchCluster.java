@@ -1,6 +1,7 @@
 package io.bowline.raft.examples.bench;
 
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.grpc.GrpcClientTransport;
@@ -10,9 +11,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** Server processes on fresh directories, and what they have used so far. */
 final class BenchCluster implements AutoCloseable {
+  /** In a flag of the JVMs it stands for the beginning of a file name of each one's own. */
+  static final String OWN_FILE = "{node}";
+
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   final LocalCluster nodes;
@@ -57,14 +62,50 @@ final class BenchCluster implements AutoCloseable {
         new LocalCluster(directory, size, (cluster, number) -> command(cluster, number, jvmFlags));
     nodes.startAll();
     nodes.awaitLeader(PATIENCE);
-    this.client =
-        RaftClient.builder()
-            .group(BenchNode.GROUP)
-            .commands(Tally.OPAQUE)
-            .replies(Codec.int64())
-            .addresses(nodes.addresses())
-            .transport(GrpcClientTransport.create())
-            .open();
+    this.client = clients().transport(GrpcClientTransport.create()).open();
+  }
+
+  /** Of further clients; their transport is still to be given. */
+  RaftClientBuilder<byte[], Long> clients() {
+    return RaftClient.builder()
+        .group(BenchNode.GROUP)
+        .commands(Tally.OPAQUE)
+        .replies(Codec.int64())
+        .addresses(nodes.addresses());
+  }
+
+  int leader() {
+    return nodes.awaitLeader(PATIENCE);
+  }
+
+  /** The answer of a node, which may be busy or have just been started. */
+  Report ask(int number, String question) throws IOException {
+    return Report.parse(
+        nodes
+            .process(number)
+            .ask(question, PATIENCE)
+            .orElseThrow(
+                () -> new IOException("a server does not answer: see " + nodes.log(number))));
+  }
+
+  /** The highest one of those that answer. */
+  long term() {
+    return IntStream.range(0, nodes.size())
+        .mapToLong(number -> nodes.report(number).map(report -> report.number("term")).orElse(0L))
+        .max()
+        .orElseThrow();
+  }
+
+  /** Waits until that node has applied what the leader has by now. */
+  void awaitFollowing(int number) throws IOException {
+    long applied = ask(leader(), "status").number("applied");
+    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    while (ask(number, "status").number("applied") < applied) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new IOException("a server does not catch up: see " + nodes.log(number));
+      }
+      Wait.seconds(0.05);
+    }
   }
 
   private static List<String> command(LocalCluster cluster, int number, List<String> jvmFlags) {
@@ -73,6 +114,7 @@ final class BenchCluster implements AutoCloseable {
     arguments.add(cluster.data(number).toString());
     arguments.addAll(cluster.addresses());
     List<String> flags = new ArrayList<>(jvmFlags);
+    flags.replaceAll(flag -> flag.replace(OWN_FILE, cluster.data(number).toString()));
     flags.add(Garbage.flag(gcLog(cluster, number)));
     return LocalCluster.java(flags, BenchNode.class.getName(), arguments);
   }

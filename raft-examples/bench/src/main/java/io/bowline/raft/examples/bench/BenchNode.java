@@ -9,23 +9,35 @@ import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 
-/** A server process: {@code NUMBER DIRECTORY ADDRESS...}; says what its disk was asked for. */
+/**
+ * A server process: {@code NUMBER DIRECTORY ADDRESS...}; says what its disk was asked for. On
+ * SIGTERM it closes its host, so that a leader hands over.
+ */
 final class BenchNode {
   static final GroupId GROUP = GroupId.of("bench");
 
+  private static final String LEASE_MILLIS = "bench.leaseMillis";
+
   private BenchNode() {}
+
+  /** The flag of the JVMs that found a group with that {@code leaseBound}; 0 is no leases. */
+  static String leaseFlag(long millis) {
+    return "-D" + LEASE_MILLIS + "=" + millis;
+  }
 
   public static void main(String[] args) throws Exception {
     int number = Integer.parseInt(args[0]);
     Path directory = Path.of(args[1]);
     List<String> addresses = List.of(args).subList(2, args.length);
-    CountingDisk disk = new CountingDisk(new FileDisk());
+    CountingDisk disk = new CountingDisk(Stalls.watchedIfAsked(new FileDisk()));
     GrpcTransport transport = GrpcTransport.builder().listen(addresses.get(number)).build();
     try (RaftHost host =
         RaftHost.builder()
@@ -40,7 +52,15 @@ final class BenchNode {
               .replies(Codec.int64())
               .directory(directory)
               .bootstrapOrResume(membership(addresses));
-      ParentLink.serve(question -> report(node.status().join(), disk));
+      Runtime.getRuntime().addShutdownHook(new Thread(host::close, "stop"));
+      ParentLink.serve(
+          question ->
+              switch (question) {
+                case "snapshot" -> node.snapshot().join().toString();
+                case "memory" ->
+                    "live=" + Garbage.liveHeapBytes() + " direct=" + Garbage.directBytes();
+                default -> report(node.status().join(), disk);
+              });
     }
   }
 
@@ -49,7 +69,15 @@ final class BenchNode {
     for (int i = 0; i < members.length; i++) {
       members[i] = member(i, addresses);
     }
-    return Membership.of(members);
+    GroupSettings usual = GroupSettings.defaults();
+    return new Membership(
+        List.of(members),
+        new GroupSettings(
+            usual.sessionLifetimeNanos(),
+            usual.maxSessions(),
+            usual.maxRepliesPerSession(),
+            Duration.ofMillis(Long.getLong(LEASE_MILLIS, 0)).toNanos(),
+            usual.featureLevel()));
   }
 
   private static Member member(int number, List<String> addresses) {

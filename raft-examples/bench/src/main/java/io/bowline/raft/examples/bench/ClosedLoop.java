@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
@@ -21,9 +22,7 @@ final class ClosedLoop {
   private static final long RETRY_MILLIS = 10;
   private static final long HIGHEST_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  private final RaftClient<byte[], Long> client;
-  private final Cell.Op op;
-  private final byte[] payload;
+  private final Supplier<CompletableFuture<Outcome<Long>>> call;
   private final AtomicInteger inFlight = new AtomicInteger();
   private final Recorder latency = new Recorder(HIGHEST_NANOS, 3);
   final LongAdder committed = new LongAdder();
@@ -34,10 +33,13 @@ final class ClosedLoop {
   private volatile boolean measuring;
 
   ClosedLoop(RaftClient<byte[], Long> client, Cell.Op op, int payloadBytes) {
-    this.client = client;
-    this.op = op;
-    this.payload = new byte[payloadBytes];
+    byte[] payload = new byte[payloadBytes];
     new Random(7).nextBytes(payload);
+    this.call = op == Cell.Op.WRITE ? () -> client.submit(payload) : () -> client.query(payload);
+  }
+
+  ClosedLoop(Supplier<CompletableFuture<Outcome<Long>>> call) {
+    this.call = call;
   }
 
   ClosedLoop recording(AckTimes times) {
@@ -55,7 +57,7 @@ final class ClosedLoop {
 
   /** One more call now, which nothing follows; for gaps that no slow call can hide. */
   void probe() {
-    var unused = call().whenComplete((outcome, failure) -> count(outcome, System.nanoTime()));
+    var unused = call.get().whenComplete((outcome, failure) -> count(outcome, System.nanoTime()));
   }
 
   /** No more calls; waits for those in flight. Whether all of them ended. */
@@ -87,11 +89,7 @@ final class ClosedLoop {
       return;
     }
     long begin = System.nanoTime();
-    var unused = call().whenComplete((outcome, failure) -> settle(begin, outcome));
-  }
-
-  private CompletableFuture<Outcome<Long>> call() {
-    return op == Cell.Op.WRITE ? client.submit(payload) : client.query(payload);
+    var unused = call.get().whenComplete((outcome, failure) -> settle(begin, outcome));
   }
 
   private void settle(long begin, @Nullable Outcome<Long> outcome) {

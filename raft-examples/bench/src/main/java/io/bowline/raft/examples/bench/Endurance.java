@@ -2,7 +2,6 @@ package io.bowline.raft.examples.bench;
 
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.Report;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,7 +11,6 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -88,7 +86,7 @@ final class Endurance implements Callable<Integer> {
       List<Double> disk = new ArrayList<>();
       List<Double> heap = new ArrayList<>();
       for (int node = 0; node < nodes.size(); node++) {
-        disk.add(bytes(nodes.data(node).toFile()) / MEBIBYTE);
+        disk.add(Machine.bytes(nodes.data(node).toFile()) / MEBIBYTE);
         heap.add(nodes.report(node).map(report -> report.number("heap")).orElse(0L) / MEBIBYTE);
       }
       double seconds = (System.nanoTime() - begun) / 1e9;
@@ -98,12 +96,6 @@ final class Endurance implements Callable<Integer> {
       }
     }
     return moments;
-  }
-
-  /** Of all files below; one that goes meanwhile has none. */
-  private static long bytes(File file) {
-    File[] inside = file.listFiles();
-    return inside == null ? file.length() : Stream.of(inside).mapToLong(Endurance::bytes).sum();
   }
 
   private void draw(List<Moment> moments) throws IOException {

@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -57,6 +59,10 @@ record Garbage(Allocated perOp, int pauses, double p99Millis, Pause worst) {
           + " ms | worst ms | CPU s of the worst |\n"
           + "|---|---|---|---|---|---|---|---|---|---|";
 
+  static final String TRACK_DIRECT = "-XX:NativeMemoryTracking=summary";
+
+  private static final Pattern DIRECT =
+      Pattern.compile("Other \\(reserved=\\d+KB, committed=(\\d+)KB");
   private static final Pattern PAUSE =
       Pattern.compile("\\[(\\d+)ms\\] GC\\((\\d+)\\) Pause .* ([\\d.]+)ms");
   private static final Pattern CPU =
@@ -83,6 +89,29 @@ record Garbage(Allocated perOp, int pauses, double p99Millis, Pause worst) {
   static long liveHeapBytes() {
     System.gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+  }
+
+  /**
+   * Of direct buffers, the JDK's and those that netty allocates past its count; the JVM needs
+   * {@link #TRACK_DIRECT}.
+   */
+  static long directBytes() {
+    try {
+      Object summary =
+          ManagementFactory.getPlatformMBeanServer()
+              .invoke(
+                  new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                  "vmNativeMemory",
+                  new Object[] {new String[] {"summary"}},
+                  new String[] {String[].class.getName()});
+      Matcher other = DIRECT.matcher(summary.toString());
+      if (!other.find()) {
+        throw new IllegalStateException("direct memory is not counted: give " + TRACK_DIRECT);
+      }
+      return Long.parseLong(other.group(1)) << 10;
+    } catch (JMException e) {
+      throw new IllegalStateException("this JVM does not count direct memory: use HotSpot", e);
+    }
   }
 
   /** What the last collection left in the heap, whichever it was; 0 before the first. */

@@ -1,5 +1,6 @@
 package io.bowline.raft.examples.bench;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -46,6 +47,18 @@ final class Machine {
     // the second field, the name, may hold blanks; what follows its bracket does not
     List<String> fields = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
     return (Long.parseLong(fields.get(11)) + Long.parseLong(fields.get(12))) / TICKS_PER_SECOND;
+  }
+
+  /** For how long so far the host has run others on this machine's processors, all together. */
+  static long stolenMillis() throws IOException {
+    String all = Files.readAllLines(Path.of("/proc/stat")).get(0);
+    return (long) (Long.parseLong(all.split(" +", -1)[8]) * 1000 / TICKS_PER_SECOND);
+  }
+
+  /** Of all files below; one that goes meanwhile has none. */
+  static long bytes(File file) {
+    File[] inside = file.listFiles();
+    return inside == null ? file.length() : Stream.of(inside).mapToLong(Machine::bytes).sum();
   }
 
   /** Resident memory of a process now. */

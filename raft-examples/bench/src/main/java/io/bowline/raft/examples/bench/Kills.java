@@ -1,0 +1,84 @@
+package io.bowline.raft.examples.bench;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Shows what the death of a leader's process costs its clients. */
+@Command(
+    name = "kills",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    description = "Kills the leader with SIGKILL under an open load, again and again.")
+final class Kills implements Callable<Integer> {
+  private static final long MEDIAN_MILLIS = 150;
+
+  /** Two election timeouts. */
+  private static final long WORST_MILLIS = 2_000;
+
+  /** The first steps of the new leader belong to the gap. */
+  private static final double AFTERMATH_SECONDS = 0.5;
+
+  @Mixin Restarts restarts = new Restarts();
+
+  @Option(names = "--kills", defaultValue = "20", description = "How often.")
+  int kills;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Bounds bounds = new Bounds();
+    List<Long> gaps = new ArrayList<>();
+    try (BenchCluster cluster = restarts.cluster();
+        OpenLoop load = new OpenLoop(cluster)) {
+      load.start(restarts.rate, restarts.warmup);
+      System.out.println(
+          "| kill | leader | terms | gap ms | while its JVM starts ms | while it catches up ms |\n|---|---|---|---|---|---|");
+      while (gaps.size() < kills) {
+        gaps.add(kill(cluster, load, gaps.size() + 1));
+      }
+      load.end(bounds);
+    }
+    double median = Bounds.median(gaps);
+    long worst = Collections.max(gaps);
+    if (restarts.leaseMillis == 0) {
+      bounds.atMost("median gap, ms", median, MEDIAN_MILLIS);
+      bounds.atMost("worst gap, ms", (double) worst, WORST_MILLIS);
+    } else {
+      System.out.printf(
+          Locale.ROOT, "with leases: median gap %,.0f ms, worst %,d ms%n", median, worst);
+    }
+    return bounds.exitCode();
+  }
+
+  private long kill(BenchCluster cluster, OpenLoop load, int number) throws IOException {
+    int leader;
+    do {
+      leader = cluster.leader();
+      restarts.prepare(cluster, load, leader);
+    } while (leader != cluster.leader());
+    long term = cluster.term();
+    cluster.nodes.process(leader).kill();
+    Wait.seconds(AFTERMATH_SECONDS); // calls are made that the dead one cannot have answered
+    load.awaitBacklog();
+    Wait.seconds(AFTERMATH_SECONDS);
+    long gap = load.gaps.take().toMillis();
+    Restarts.ComingUp back = Restarts.bringBack(cluster, load, leader);
+    System.out.printf(
+        Locale.ROOT,
+        "| %d | %s | %d to %d | %,d | %,d | %,d |%n",
+        number,
+        cluster.nodes.name(leader),
+        term,
+        cluster.term(),
+        gap,
+        back.starting(),
+        back.catchingUp());
+    return gap;
+  }
+}

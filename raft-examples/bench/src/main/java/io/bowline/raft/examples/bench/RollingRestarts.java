@@ -1,0 +1,86 @@
+package io.bowline.raft.examples.bench;
+
+import io.bowline.raft.examples.lab.NodeProcess;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Shows what it costs clients if all nodes are ended in good order and started again, in turn. */
+@Command(
+    name = "rolling",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    description = "Restarts one node after the other by SIGTERM under an open load.")
+final class RollingRestarts implements Callable<Integer> {
+  /** Below a tenth of an election timeout. */
+  private static final long GAP_MILLIS = 99;
+
+  private static final long EXIT_SECONDS = 30;
+
+  @Mixin Restarts restarts = new Restarts();
+
+  @Option(names = "--rounds", defaultValue = "3", description = "How often each node restarts.")
+  int rounds;
+
+  private long longestMillis;
+  private long comingUpMillis;
+  private int leaders;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Bounds bounds = new Bounds();
+    try (BenchCluster cluster = restarts.cluster();
+        OpenLoop load = new OpenLoop(cluster)) {
+      load.start(restarts.rate, restarts.warmup);
+      System.out.println(
+          "| round | node | was | ended after ms | gap ms | while its JVM starts ms | while it catches up ms |\n|---|---|---|---|---|---|---|");
+      for (int round = 1; round <= rounds; round++) {
+        for (int node = 0; node < cluster.nodes.size(); node++) {
+          restart(cluster, load, round, node);
+        }
+      }
+      load.end(bounds);
+    }
+    bounds.atLeast("leaders among those that ended", leaders, rounds);
+    String what = "longest gap from a SIGTERM to a second after the end, ms";
+    if (restarts.leaseMillis == 0) {
+      bounds.atMost(what, (double) longestMillis, GAP_MILLIS);
+    } else {
+      System.out.println("with leases: " + what + ": " + longestMillis);
+    }
+    System.out.println("longest gap while a node comes up, ms: " + comingUpMillis);
+    return bounds.exitCode();
+  }
+
+  private void restart(BenchCluster cluster, OpenLoop load, int round, int node)
+      throws IOException {
+    restarts.prepare(cluster, load, node);
+    boolean leads = cluster.leader() == node;
+    NodeProcess process = cluster.nodes.process(node);
+    long begin = System.nanoTime();
+    process.terminate();
+    if (!process.awaitExit(EXIT_SECONDS)) {
+      throw new IOException("SIGTERM does not end a server: see " + cluster.nodes.log(node));
+    }
+    long ended = (System.nanoTime() - begin) / 1_000_000;
+    Wait.seconds(1);
+    long gap = load.gaps.take().toMillis();
+    Restarts.ComingUp back = Restarts.bringBack(cluster, load, node);
+    System.out.printf(
+        Locale.ROOT,
+        "| %d | %s | %s | %,d | %,d | %,d | %,d |%n",
+        round,
+        cluster.nodes.name(node),
+        leads ? "leader" : "follower",
+        ended,
+        gap,
+        back.starting(),
+        back.catchingUp());
+    leaders += leads ? 1 : 0;
+    longestMillis = Math.max(longestMillis, gap);
+    comingUpMillis = Math.max(comingUpMillis, Math.max(back.starting(), back.catchingUp()));
+  }
+}

@@ -1,0 +1,102 @@
+package io.bowline.raft.examples.bench;
+
+import io.bowline.raft.model.Outcome;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+import org.HdrHistogram.Histogram;
+
+/** The windows of one kind of call, taken in turn with those of other kinds. */
+final class Series {
+  private static final double LEAD_IN_SECONDS = 0.1;
+  private static final double DRAIN_SECONDS = 15;
+
+  /** Makes one call of one client. */
+  interface Call extends Supplier<CompletableFuture<Outcome<Long>>> {}
+
+  /** One window; the processor time is that of all servers, their compilers aside. */
+  record Window(double perSecond, double p50Micros, double p99Micros, double cpuMicros) {}
+
+  private final String name;
+  private final int outstanding;
+  private final List<Call> clients;
+  private final List<Window> windows = new ArrayList<>();
+
+  /** Each of the clients keeps so many calls outstanding. */
+  Series(String name, int outstanding, List<Call> clients) {
+    this.name = name;
+    this.outstanding = outstanding;
+    this.clients = clients;
+  }
+
+  /** Adds a window. */
+  void measure(BenchCluster cluster, double seconds) throws IOException {
+    List<ClosedLoop> loops = clients.stream().map(ClosedLoop::new).toList();
+    double cpuBefore = cluster.usage().cpuSeconds();
+    loops.forEach(loop -> loop.start(outstanding));
+    Wait.seconds(LEAD_IN_SECONDS);
+    loops.forEach(loop -> loop.measure(true));
+    long begin = System.nanoTime();
+    Wait.seconds(seconds);
+    loops.forEach(loop -> loop.measure(false));
+    double elapsed = (System.nanoTime() - begin) / 1e9;
+    Histogram latencies = new Histogram(3);
+    long calls = 0;
+    for (ClosedLoop loop : loops) {
+      loop.drain(0); // all stop together
+    }
+    for (ClosedLoop loop : loops) {
+      if (!loop.drain(DRAIN_SECONDS) || loop.notCommitted.sum() + loop.unknown.sum() > 0) {
+        throw new IOException("calls of '" + name + "' hang or fail: look at the servers' logs");
+      }
+      latencies.add(loop.latencies());
+      calls += loop.committed.sum();
+    }
+    windows.add(
+        new Window(
+            latencies.getTotalCount() / elapsed,
+            latencies.getValueAtPercentile(50) / 1e3,
+            latencies.getValueAtPercentile(99) / 1e3,
+            (cluster.usage().cpuSeconds() - cpuBefore) * 1e6 / calls));
+  }
+
+  /** Those so far were the warm-up. */
+  void forget() {
+    windows.clear();
+  }
+
+  /** The median of this one's figure over the other's, round by round: drift cancels out. */
+  double over(Series other, ToDoubleFunction<Window> figure) {
+    return Bounds.median(
+        IntStream.range(0, windows.size())
+            .mapToObj(
+                round ->
+                    figure.applyAsDouble(windows.get(round))
+                        / figure.applyAsDouble(other.windows.get(round)))
+            .toList());
+  }
+
+  /** Medians of its windows. */
+  String row() {
+    return String.format(
+        Locale.ROOT,
+        "| %s | %s%d | %,.0f | %.3f | %.3f | %.2f |",
+        name,
+        clients.size() == 1 ? "" : clients.size() + " x ",
+        outstanding,
+        median(Window::perSecond),
+        median(Window::p50Micros) / 1e3,
+        median(Window::p99Micros) / 1e3,
+        median(Window::cpuMicros));
+  }
+
+  private double median(Function<Window, Double> figure) {
+    return Bounds.median(windows.stream().map(figure).toList());
+  }
+}

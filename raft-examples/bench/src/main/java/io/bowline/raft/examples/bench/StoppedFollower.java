@@ -1,0 +1,202 @@
+package io.bowline.raft.examples.bench;
+
+import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.storage.StorageOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.function.ToLongFunction;
+import org.HdrHistogram.Histogram;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Shows that a follower which keeps its connections and does nothing costs the others nothing. */
+@Command(
+    name = "stopped",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    description =
+        "Stops a follower with SIGSTOP for minutes under an open load, and watches the leader.")
+final class StoppedFollower implements Callable<Integer> {
+  private static final double LEAST_THROUGHPUT = 0.95;
+  private static final double MOST_P99 = 1.2;
+
+  /** Flat: so many MiB more than when it had settled; netty takes direct memory in steps of 4. */
+  private static final long FLAT_MEBIBYTES = 8;
+
+  /** Compilers and the allocator of the C library keep what they once needed. */
+  private static final long FLAT_RESIDENT_MEBIBYTES = 32;
+
+  private static final double MAXIMUM_SECONDS = 5;
+  private static final double DRAIN_SECONDS = 30;
+
+  @Option(names = "--directory", defaultValue = "target/stopped", description = "Data and logs.")
+  Path directory = Path.of("target", "stopped");
+
+  @Option(names = "--minutes", defaultValue = "10", description = "For which it is stopped.")
+  double minutes;
+
+  @Option(
+      names = "--rate",
+      defaultValue = "0",
+      description = "Writes a second; 0: half of what 32 B x 64 reach after the warm-up.")
+  int rate;
+
+  @Option(names = "--warmup", defaultValue = "45", description = "Seconds at full speed.")
+  double warmup;
+
+  @Option(
+      names = "--row",
+      defaultValue = "60",
+      description =
+          "Seconds of a row: one comes before the stop, and memory settles in the first behind it.")
+  double rowSeconds;
+
+  /** A heap that is touched at the start: else resident memory shows how far it has been used. */
+  @Option(
+      names = "--jvm",
+      split = " ",
+      defaultValue = "-Xms512m -Xmx512m -XX:+AlwaysPreTouch",
+      description = "The servers'.")
+  List<String> jvm = List.of();
+
+  /** A time of load, and the leader at its end; in MiB, of the log the most within it. */
+  private record Span(
+      double seconds, Histogram latencies, long heap, long direct, long resident, long log) {
+    double perSecond() {
+      return latencies.getTotalCount() / seconds;
+    }
+
+    void print(String name) {
+      System.out.printf(
+          Locale.ROOT,
+          "| %s | %,.0f | %.2f | %.2f | %d | %d | %d | %d |%n",
+          name,
+          perSecond(),
+          latencies.getValueAtPercentile(50) / 1e6,
+          latencies.getValueAtPercentile(99) / 1e6,
+          heap,
+          direct,
+          resident,
+          log);
+    }
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    List<String> flags = new ArrayList<>(jvm);
+    flags.add(Garbage.TRACK_DIRECT);
+    Bounds bounds = new Bounds();
+    try (BenchCluster cluster = new BenchCluster(directory, 3, flags)) {
+      int maximum = maximum(cluster);
+      int offered = rate > 0 ? rate : maximum / 2;
+      System.out.printf(
+          Locale.ROOT, "32 B x 64 reach %,d writes/s; offered: %,d%n", maximum, offered);
+      try (OpenLoop load = new OpenLoop(cluster)) {
+        load.start(offered, warmup / 3);
+        measure(cluster, load, bounds);
+        load.end(bounds);
+      }
+    }
+    return bounds.exitCode();
+  }
+
+  private int maximum(BenchCluster cluster) throws IOException {
+    System.out.println("warming up");
+    ClosedLoop loop = new ClosedLoop(cluster.client, Cell.Op.WRITE, 32);
+    loop.start(64);
+    Wait.seconds(warmup);
+    long before = loop.committed.sum();
+    Wait.seconds(MAXIMUM_SECONDS);
+    long committed = loop.committed.sum() - before;
+    if (!loop.drain(DRAIN_SECONDS)) {
+      throw new IOException("calls hang: look at the servers' logs");
+    }
+    return (int) (committed / MAXIMUM_SECONDS);
+  }
+
+  private void measure(BenchCluster cluster, OpenLoop load, Bounds bounds) throws IOException {
+    int leader = cluster.leader();
+    int follower = (leader + 1) % cluster.nodes.size();
+    long term = cluster.term();
+    System.out.println(
+        "| stopped for s | writes/s | p50 ms | p99 ms | heap after GC MiB | direct MiB | resident MiB | log MiB |\n|---|---|---|---|---|---|---|---|");
+    cluster.ask(leader, "memory"); // what the question itself loads is not growth
+    Span before = span(cluster, load, leader);
+    before.print("before");
+    List<Span> during = new ArrayList<>();
+    cluster.nodes.process(follower).pause();
+    try {
+      do {
+        during.add(span(cluster, load, leader));
+        during.get(during.size() - 1).print(Long.toString(Math.round(during.size() * rowSeconds)));
+      } while (during.size() < 2 || during.size() * rowSeconds < minutes * 60);
+    } finally {
+      cluster.nodes.process(follower).resume();
+    }
+    long resumed = System.nanoTime();
+    cluster.awaitFollowing(follower);
+    System.out.printf(
+        Locale.ROOT,
+        "it has caught up %.1f s after SIGCONT%n",
+        (System.nanoTime() - resumed) / 1e9);
+    bounds.atMost("changes of term", (double) (cluster.term() - term), 0);
+    judge(before, during, bounds);
+  }
+
+  /** Ends with a full collection, whose pause belongs to no row. */
+  private Span span(BenchCluster cluster, OpenLoop load, int leader) throws IOException {
+    load.awaitBacklog();
+    load.takeLatencies();
+    long begin = System.nanoTime();
+    long log = 0;
+    while (System.nanoTime() - begin < rowSeconds * 1e9) {
+      Wait.seconds(1);
+      log = Math.max(log, Machine.bytes(cluster.nodes.data(leader).resolve("log").toFile()));
+    }
+    Histogram latencies = load.takeLatencies();
+    double seconds = (System.nanoTime() - begin) / 1e9;
+    Report memory = cluster.ask(leader, "memory");
+    long resident = Machine.residentBytes(cluster.nodes.process(leader).pid());
+    return new Span(
+        seconds,
+        latencies,
+        memory.number("live") >> 20,
+        memory.number("direct") >> 20,
+        resident >> 20,
+        log >> 20);
+  }
+
+  private static void judge(Span before, List<Span> during, Bounds bounds) {
+    bounds.atMost("growth of the heap, MiB", growth(during, Span::heap), FLAT_MEBIBYTES);
+    bounds.atMost("growth of direct memory, MiB", growth(during, Span::direct), FLAT_MEBIBYTES);
+    bounds.atMost(
+        "growth of resident memory, MiB", growth(during, Span::resident), FLAT_RESIDENT_MEBIBYTES);
+    // docs/operations/snapshots.md
+    double logBytes =
+        2.5 * SnapshotConfig.defaults().everyLogBytes()
+            + 5 * StorageOptions.defaults().segmentBytes();
+    bounds.atMost("log, MiB", most(during, Span::log), logBytes / (1 << 20));
+    Histogram all = new Histogram(3);
+    during.forEach(span -> all.add(span.latencies()));
+    double perSecond = all.getTotalCount() / during.stream().mapToDouble(Span::seconds).sum();
+    bounds.atLeast("throughput / before", perSecond / before.perSecond(), LEAST_THROUGHPUT);
+    bounds.atMost(
+        "p99 / before",
+        (double) all.getValueAtPercentile(99) / before.latencies().getValueAtPercentile(99),
+        MOST_P99);
+  }
+
+  /** Over what it was at the end of the first row. */
+  private static double growth(List<Span> spans, ToLongFunction<Span> figure) {
+    return most(spans, figure) - figure.applyAsLong(spans.get(0));
+  }
+
+  private static double most(List<Span> spans, ToLongFunction<Span> figure) {
+    return (double) spans.stream().mapToLong(figure).max().orElseThrow();
+  }
+}

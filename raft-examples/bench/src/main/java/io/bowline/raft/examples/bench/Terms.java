@@ -1,0 +1,159 @@
+package io.bowline.raft.examples.bench;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Shows that load alone moves no leader: each change of term has a cause outside the library. */
+@Command(
+    name = "terms",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    description = "Writes at full speed for minutes, and explains each change of term.")
+final class Terms implements Callable<Integer> {
+  private static final String SAFEPOINTS = ".safepoints";
+
+  /** An election comes at most two election timeouts after its cause. */
+  private static final long CAUSE_MILLIS = 2_000;
+
+  /** A stall is told when it has ended, which may be long after the election. */
+  private static final long JUDGED_AFTER_MILLIS = 15_000;
+
+  private static final long ROW_MILLIS = 60_000;
+  private static final double DRAIN_SECONDS = 30;
+
+  @Option(names = "--directory", defaultValue = "target/terms", description = "Data and logs.")
+  Path directory = Path.of("target", "terms");
+
+  @Option(names = "--minutes", defaultValue = "30", description = "Of load.")
+  double minutes;
+
+  @Option(names = "--payload", defaultValue = "32", description = "Bytes of a command.")
+  int payloadBytes;
+
+  @Option(names = "--outstanding", defaultValue = "1024", description = "Commands at once.")
+  int outstanding;
+
+  @Option(names = "--jvm", split = " ", defaultValue = "-Xmx1g", description = "The servers'.")
+  List<String> jvm = List.of();
+
+  /** It happened between two instants, ms since 1970. */
+  private record Change(long oldTerm, long newTerm, long afterMillis, long beforeMillis) {}
+
+  private final Deque<Change> unjudged = new ArrayDeque<>();
+  private final List<Evidence.Stall> steal = new ArrayList<>();
+  private int changes;
+  private int unexplained;
+
+  @Override
+  public Integer call() throws IOException {
+    List<String> flags = new ArrayList<>(jvm);
+    flags.addAll(
+        List.of(
+            Stalls.FLAG,
+            Evidence.safepointFlag(BenchCluster.OWN_FILE + SAFEPOINTS),
+            "-Dbowline.log=INFO"));
+    Bounds bounds = new Bounds();
+    try (BenchCluster cluster = new BenchCluster(directory, 3, flags)) {
+      ClosedLoop loop = new ClosedLoop(cluster.client, Cell.Op.WRITE, payloadBytes);
+      long begin = System.currentTimeMillis();
+      loop.start(outstanding);
+      watch(cluster, loop);
+      bounds.hold(loop.drain(DRAIN_SECONDS), "all calls have ended");
+      judge(cluster, Long.MAX_VALUE);
+      System.out.printf(
+          Locale.ROOT,
+          "%,d committed, %,d refused, %,d unknown; %d changes of term; in all that time: %s%n",
+          loop.committed.sum(),
+          loop.notCommitted.sum(),
+          loop.unknown.sum(),
+          changes,
+          evidence(cluster).between(begin, Long.MAX_VALUE));
+      bounds.hold(loop.committed.sum() > 0, "writes were committed");
+      bounds.hold(
+          IntStream.range(0, 3).allMatch(node -> cluster.nodes.report(node).isPresent()),
+          "all servers still answer");
+    }
+    bounds.atMost("changes of term that nothing explains", unexplained, 0);
+    return bounds.exitCode();
+  }
+
+  private void watch(BenchCluster cluster, ClosedLoop loop) throws IOException {
+    long begin = System.currentTimeMillis();
+    long asked = begin;
+    long term = cluster.term();
+    long stolen = Machine.stolenMillis();
+    long row = begin;
+    long committed = 0;
+    while (asked - begin < minutes * 60_000) {
+      Wait.seconds(1);
+      long askedBefore = asked;
+      asked = System.currentTimeMillis();
+      long newTerm = cluster.term();
+      long now = System.currentTimeMillis();
+      if (newTerm > term) {
+        unjudged.add(new Change(term, newTerm, askedBefore, now));
+        term = newTerm;
+      }
+      long stolenBefore = stolen;
+      stolen = Machine.stolenMillis();
+      steal.add(new Evidence.Stall(Evidence.Kind.STEAL, now, stolen - stolenBefore));
+      judge(cluster, now - JUDGED_AFTER_MILLIS);
+      if (now - row >= ROW_MILLIS) {
+        long sum = loop.committed.sum();
+        System.out.printf(
+            Locale.ROOT,
+            "minute %d: %,d writes/s, term %d, %,d MiB on disk; %s%n",
+            (now - begin) / 60_000,
+            (sum - committed) * 1000 / (now - row),
+            term,
+            Machine.bytes(directory.toFile()) >> 20,
+            evidence(cluster).between(row, now));
+        row = now;
+        committed = sum;
+      }
+    }
+  }
+
+  /** The changes that were seen before that instant. */
+  private void judge(BenchCluster cluster, long beforeMillis) throws IOException {
+    while (!unjudged.isEmpty() && unjudged.getFirst().beforeMillis() < beforeMillis) {
+      Change change = unjudged.removeFirst();
+      Evidence near =
+          evidence(cluster).between(change.afterMillis() - CAUSE_MILLIS, change.beforeMillis());
+      changes++;
+      unexplained += near.causes().isEmpty() ? 1 : 0;
+      System.out.printf(
+          "term %d to %d before %s: %s; %s%n",
+          change.oldTerm(),
+          change.newTerm(),
+          Instant.ofEpochMilli(change.beforeMillis()),
+          near.causes().isEmpty() ? "UNEXPLAINED" : "explained by " + near.causes(),
+          near);
+    }
+  }
+
+  private Evidence evidence(BenchCluster cluster) throws IOException {
+    List<Evidence.Stall> all = new ArrayList<>(steal);
+    for (int node = 0; node < cluster.nodes.size(); node++) {
+      for (Path file :
+          List.of(cluster.nodes.log(node), Path.of(cluster.nodes.data(node) + SAFEPOINTS))) {
+        try (Stream<String> lines = Files.lines(file)) {
+          all.addAll(Evidence.read(lines));
+        }
+      }
+    }
+    return new Evidence(all);
+  }
+}

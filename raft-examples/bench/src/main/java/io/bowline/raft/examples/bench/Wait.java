@@ -1,0 +1,15 @@
+package io.bowline.raft.examples.bench;
+
+import java.util.concurrent.locks.LockSupport;
+
+/** Lets time pass while others work. */
+final class Wait {
+  private Wait() {}
+
+  static void seconds(double span) {
+    long end = System.nanoTime() + (long) (span * 1e9);
+    for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
+      LockSupport.parkNanos(left);
+    }
+  }
+}
