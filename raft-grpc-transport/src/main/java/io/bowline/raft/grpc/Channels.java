@@ -5,6 +5,9 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import java.net.ConnectException;
+import java.nio.channels.ClosedChannelException;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /** Opens the channels of both kinds of callers, peers and clients. */
@@ -36,6 +39,32 @@ final class Channels {
     return status.isOk()
         || (status.getCode() == Status.Code.CANCELLED && status.getCause() == null)
         || status.getCode() == Status.Code.FAILED_PRECONDITION;
+  }
+
+  /** Whether the machine that was dialled has answered that nobody listens there. */
+  static boolean wasRefused(Status status) {
+    return status.getCause() instanceof ConnectException cause && says(cause, "refused");
+  }
+
+  /**
+   * Whether the other side has reset or closed a stream without a word. Silence is not that: a ping
+   * or bytes that were not acknowledged in time, a route that is gone. gRPC and the JDK tell these
+   * apart by their texts alone.
+   */
+  static boolean wasReset(Status status) {
+    Throwable cause = status.getCause();
+    if (cause != null) {
+      return cause instanceof ClosedChannelException
+          || says(cause, "reset")
+          || says(cause, "broken pipe");
+    }
+    return status.getCode() == Status.Code.CANCELLED
+        || (status.getCode() == Status.Code.UNAVAILABLE
+            && !String.valueOf(status.getDescription()).startsWith("Keepalive failed"));
+  }
+
+  private static boolean says(Throwable cause, String word) {
+    return String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains(word);
   }
 
   /** A status in words. */

@@ -145,6 +145,9 @@ final class ClientCodec {
     if (request instanceof ClientRequest.Greet greet) {
       return length + CodedOutputStream.computeMessageSize(GREET, greet(greet));
     }
+    if (request instanceof ClientRequest.Query query) {
+      length += ModeCodec.length(query.mode());
+    }
     Payload payload = payload(request);
     return length
         + (payload == null
@@ -174,6 +177,7 @@ final class ClientCodec {
       WireCodec.write(out, COMMAND, command.command());
     } else if (request instanceof ClientRequest.Query query) {
       WireCodec.write(out, QUERY, query.query());
+      ModeCodec.write(out, query.mode());
     } else if (request instanceof ClientRequest.OpenSession) {
       out.writeBool(OPEN, true);
     } else if (request instanceof ClientRequest.CloseSession) {
@@ -238,6 +242,10 @@ final class ClientCodec {
     long keyHigh = 0;
     long keyLow = 0;
     FoundingId pinned = null;
+    int mode = 0;
+    long modeValue = 0;
+    long foundingHigh = 0;
+    long foundingLow = 0;
     int kind = 0;
     Payload payload = Payload.EMPTY;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -266,6 +274,12 @@ final class ClientCodec {
           kind = field;
           payload = WireCodec.payload(in, bytes);
         }
+        case ModeCodec.LEASE, ModeCodec.ANY_MEMBER, ModeCodec.AT_LEAST, ModeCodec.AT_MOST_OLD -> {
+          mode = field;
+          modeValue = in.readUInt64();
+        }
+        case ModeCodec.FOUNDING_HIGH -> foundingHigh = in.readFixed64();
+        case ModeCodec.FOUNDING_LOW -> foundingLow = in.readFixed64();
         case OPEN, CLOSE -> {
           kind = field;
           in.skipField(tag);
@@ -278,7 +292,12 @@ final class ClientCodec {
       throw new IOException("the first request of a batch names no group");
     }
     if (kind == QUERY) { // it has no session
-      return new ClientRequest.Query(id, group, timeoutNanos, payload);
+      return new ClientRequest.Query(
+          id,
+          group,
+          timeoutNanos,
+          payload,
+          ModeCodec.mode(mode, modeValue, foundingHigh, foundingLow));
     }
     SessionKey known = before.key();
     SessionKey key = namesKey || known == null ? new SessionKey(keyHigh, keyLow) : known;

@@ -4,7 +4,7 @@ import io.bowline.raft.model.Message;
 
 /** The two kinds of connections between two nodes: a heartbeat never waits behind data. */
 enum ConnectionKind {
-  /** Votes and heartbeats. */
+  /** Votes, heartbeats, hand-overs and read indexes. */
   CONTROL(1, "Control"),
   /** AppendEntries and the answers to them. */
   ENTRIES(2, "Entries"),
@@ -45,6 +45,8 @@ enum ConnectionKind {
         || message instanceof Message.SnapshotReply
         || message instanceof Message.StateLostReply
         || message instanceof Message.HeartbeatReply
+        || message instanceof Message.ReadIndexReply
+        || message instanceof Message.ReleaseReply
         || message instanceof Message.VoteReply
         || message instanceof Message.PreVoteReply;
   }

@@ -26,6 +26,7 @@ final class DialAttempt extends PeerStream {
 
   private final PeerLink link;
   private final String address;
+  private final long connection;
   private final ManagedChannel channel;
   private final ClientCall<Outgoing, byte[]> call;
   private boolean dialled;
@@ -35,6 +36,7 @@ final class DialAttempt extends PeerStream {
     super(context, kind);
     this.link = link;
     this.address = address;
+    this.connection = context.nextConnection();
     this.channel = Channels.open(address, Bounds.INBOUND_BYTES);
     this.call = channel.newCall(Methods.dialed(Methods.PEER, kind.rpc()), Channels.OPTIONS);
   }
@@ -79,19 +81,36 @@ final class DialAttempt extends PeerStream {
 
       @Override
       public void onClose(Status status, Metadata trailers) {
+        boolean byPeer =
+            !isEnded()
+                && (peer() == null ? Channels.wasRefused(status) : Channels.wasReset(status));
         outbox.close();
         channel.shutdownNow();
         if (!Channels.isOrderly(status)) {
           context.warnings.warn("peer gone", link.peer(), Channels.describe(status));
         }
         gone();
+        hint(byPeer);
         link.ended(DialAttempt.this);
       }
     };
   }
 
+  /** Only the newest word about the control stream counts. */
+  private void hint(boolean isGone) {
+    if (kind != ConnectionKind.CONTROL) {
+      return;
+    }
+    if (isGone) {
+      context.departures.lost(link, connection);
+    } else {
+      context.departures.forget(link.peer());
+    }
+  }
+
   @Override
   void opened(LocalNode node) {
+    hint(false);
     link.opened(this);
     openLinks();
   }

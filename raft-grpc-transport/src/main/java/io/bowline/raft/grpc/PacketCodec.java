@@ -11,7 +11,11 @@ import io.bowline.raft.grpc.proto.NodeHello;
 import io.bowline.raft.grpc.proto.PeerPacket;
 import io.bowline.raft.grpc.proto.PreVote;
 import io.bowline.raft.grpc.proto.PreVoteReply;
+import io.bowline.raft.grpc.proto.ReadIndex;
+import io.bowline.raft.grpc.proto.ReadIndexReply;
 import io.bowline.raft.grpc.proto.Refused;
+import io.bowline.raft.grpc.proto.Release;
+import io.bowline.raft.grpc.proto.ReleaseReply;
 import io.bowline.raft.grpc.proto.RequestVote;
 import io.bowline.raft.grpc.proto.TimeoutNow;
 import io.bowline.raft.grpc.proto.VoteReply;
@@ -71,7 +75,8 @@ final class PacketCodec {
               .setSession(reply.replication())
               .setRound(reply.round())
               .setApplied(reply.applied())
-              .setFull(reply.full()));
+              .setFull(reply.full())
+              .setPromisedNanos(reply.promisedNanos()));
     } else if (message instanceof Message.PreVote ask) {
       out.setPreVote(
           PreVote.newBuilder().setLastIndex(ask.last().index()).setLastTerm(ask.last().term()));
@@ -87,6 +92,15 @@ final class PacketCodec {
       out.setVoteReply(VoteReply.newBuilder().setGranted(reply.granted()));
     } else if (message instanceof Message.TimeoutNow) {
       out.setTimeoutNow(TimeoutNow.getDefaultInstance());
+    } else if (message instanceof Message.ReadIndex ask) {
+      out.setReadIndex(ReadIndex.newBuilder().setQuestion(ask.question()));
+    } else if (message instanceof Message.ReadIndexReply reply) {
+      out.setReadIndexReply(
+          ReadIndexReply.newBuilder().setQuestion(reply.question()).setIndex(reply.index()));
+    } else if (message instanceof Message.Release) {
+      out.setRelease(Release.getDefaultInstance());
+    } else if (message instanceof Message.ReleaseReply) {
+      out.setReleaseReply(ReleaseReply.getDefaultInstance());
     } else {
       throw new AssertionError("no form for " + message);
     }
@@ -176,7 +190,18 @@ final class PacketCodec {
               small("replication", in.getHeartbeatReply().getSession()),
               number("round", in.getHeartbeatReply().getRound()),
               number("applied", in.getHeartbeatReply().getApplied()),
-              in.getHeartbeatReply().getFull(), 0);
+              in.getHeartbeatReply().getFull(),
+              number("promised_nanos", in.getHeartbeatReply().getPromisedNanos()));
+      case READ_INDEX ->
+          new Message.ReadIndex(from, term, number("question", in.getReadIndex().getQuestion()));
+      case READ_INDEX_REPLY ->
+          new Message.ReadIndexReply(
+              from,
+              term,
+              number("question", in.getReadIndexReply().getQuestion()),
+              number("index", in.getReadIndexReply().getIndex()));
+      case RELEASE -> new Message.Release(from, term);
+      case RELEASE_REPLY -> new Message.ReleaseReply(from, term);
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, term);
       case PRE_VOTE ->
           new Message.PreVote(

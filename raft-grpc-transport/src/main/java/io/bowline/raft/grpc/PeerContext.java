@@ -9,12 +9,17 @@ import io.bowline.raft.transport.TransportHandler;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
 /** The parts that all connections of one host share. */
 final class PeerContext {
   /** Finds the stream that was admitted for a directory; no other directory's is in its place. */
   record Route(GroupId group, Peer peer, ConnectionKind kind, boolean dialled) {}
+
+  private static final long CALLBACK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   final LocalNode local;
   final TransportHandler handler;
@@ -26,6 +31,9 @@ final class PeerContext {
   /** All streams on which a node has said its name, from either side. */
   final Set<PeerStream> streams = ConcurrentHashMap.newKeySet();
 
+  final Departures departures = new Departures(this);
+
+  private final AtomicLong connections = new AtomicLong();
   private final Timer timer;
   private final Consumer<NodeId> seen;
   private final Consumer<NodeId> getsSnapshots;
@@ -50,6 +58,11 @@ final class PeerContext {
 
   Packet.NodeHello hello(ConnectionKind kind) {
     return new Packet.NodeHello(Handshake.PROTOCOL, local, kind.code());
+  }
+
+  /** A number for a connection that is being dialled; they grow, from 1. */
+  long nextConnection() {
+    return connections.incrementAndGet();
   }
 
   /** That peer dialled us, so it can be dialled. */
@@ -91,6 +104,18 @@ final class PeerContext {
   /** The handler is told nothing more once this has returned. */
   void close() {
     closed = true;
-    streams.forEach(PeerStream::awaitCallback);
+    streams.forEach(stream -> awaitCallback(stream.order));
+    awaitCallback(departures.telling);
+  }
+
+  /** Returns when the handler is not being called under that lock, or after a second. */
+  private static void awaitCallback(ReentrantLock held) {
+    try {
+      if (held.tryLock(CALLBACK_NANOS, TimeUnit.NANOSECONDS)) {
+        held.unlock();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

@@ -236,5 +236,8 @@ final class PeerLink {
     if (current != null) {
       current.abort("closed");
     }
+    if (kind == ConnectionKind.CONTROL) {
+      context.departures.forget(peer);
+    }
   }
 }

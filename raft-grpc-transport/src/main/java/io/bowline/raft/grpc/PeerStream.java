@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +22,6 @@ import org.jspecify.annotations.Nullable;
 abstract class PeerStream implements Outbox.Exit<Packet> {
   /** More groups on one stream are a fault of the other side. */
   static final int MAX_GROUPS = 1 << 16;
-
-  private static final long CALLBACK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   final PeerContext context;
   final ConnectionKind kind;
@@ -277,7 +274,7 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
   /** The stream is no more. */
   final void gone() {
     ended = true;
-    context.streams.remove(this);
+    boolean wasOpen = context.streams.remove(this);
     inOrder(
         () -> {
           if (!isGone) {
@@ -287,6 +284,9 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
             last.forEach(this::tellClosed);
           }
         });
+    if (wasOpen && expected() == null) {
+      context.departures.hungUp(node().node());
+    }
   }
 
   /** Calls the handler; what it throws is its own. */
@@ -300,17 +300,6 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
       failed(e);
     } finally {
       order.unlock();
-    }
-  }
-
-  /** Returns when the handler is not being called, or after a second. */
-  final void awaitCallback() {
-    try {
-      if (order.tryLock(CALLBACK_NANOS, TimeUnit.NANOSECONDS)) {
-        order.unlock();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 

@@ -7,6 +7,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import io.bowline.raft.grpc.proto.ClientRefused;
 import io.bowline.raft.grpc.proto.MemberAddresses;
+import io.bowline.raft.grpc.proto.NotYet;
 import io.bowline.raft.grpc.proto.OtherFounding;
 import io.bowline.raft.grpc.proto.Overloaded;
 import io.bowline.raft.grpc.proto.ReplyBatch;
@@ -169,6 +170,10 @@ final class ReplyCodec {
       out.setNotServed(not.detail());
     } else if (refusal instanceof Refusal.NotFounded not) {
       out.setNotFounded(not.detail());
+    } else if (refusal instanceof Refusal.NotYet not) {
+      out.setNotYet(NotYet.newBuilder().setIndex(not.index()).setApplied(not.applied()));
+    } else if (refusal instanceof Refusal.Unconfirmed unconfirmed) {
+      out.setUnconfirmed(unconfirmed.detail());
     } else if (refusal instanceof Refusal.OtherFounding other) {
       out.setOtherFounding(
           OtherFounding.newBuilder()
@@ -255,6 +260,11 @@ final class ReplyCodec {
           case INVALID -> new Refusal.Invalid(in.getInvalid());
           case NOT_SERVED -> new Refusal.NotServed(in.getNotServed());
           case NOT_FOUNDED -> new Refusal.NotFounded(in.getNotFounded());
+          case NOT_YET ->
+              new Refusal.NotYet(
+                  Bounds.number("index", in.getNotYet().getIndex()),
+                  Bounds.number("applied", in.getNotYet().getApplied()));
+          case UNCONFIRMED -> new Refusal.Unconfirmed(in.getUnconfirmed());
           case OTHER_FOUNDING ->
               new Refusal.OtherFounding(
                   founding(in.getOtherFounding().getAsked()),

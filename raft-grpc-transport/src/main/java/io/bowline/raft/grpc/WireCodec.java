@@ -137,13 +137,29 @@ final class WireCodec {
     if (body >= SnapshotCodec.CHUNK && body <= SnapshotCodec.STATE_LOST) {
       return SnapshotCodec.decode(bytes, start, length, from);
     }
-    boolean isOfHandshake =
-        body == PeerPacket.NODE_HELLO_FIELD_NUMBER
-            || body == PeerPacket.REFUSED_FIELD_NUMBER
-            || body >= PeerPacket.GROUP_HELLO_FIELD_NUMBER;
-    Bounds.atMost(
-        "bytes of a packet", length, isOfHandshake ? Bounds.WORD_BYTES : Bounds.MESSAGE_BYTES);
+    Bounds.atMost("bytes of a packet", length, mostBytes(body));
     return PacketCodec.decode(PeerPacket.parser().parseFrom(bytes, start, length), from);
+  }
+
+  /** A body that this version does not know may be a word of a later handshake. */
+  private static int mostBytes(int body) {
+    return switch (body) {
+      case 0,
+          PeerPacket.PRE_VOTE_FIELD_NUMBER,
+          PeerPacket.PRE_VOTE_REPLY_FIELD_NUMBER,
+          PeerPacket.REQUEST_VOTE_FIELD_NUMBER,
+          PeerPacket.VOTE_REPLY_FIELD_NUMBER,
+          PeerPacket.APPEND_REPLY_FIELD_NUMBER,
+          PeerPacket.HEARTBEAT_FIELD_NUMBER,
+          PeerPacket.HEARTBEAT_REPLY_FIELD_NUMBER,
+          PeerPacket.TIMEOUT_NOW_FIELD_NUMBER,
+          PeerPacket.RELEASE_FIELD_NUMBER,
+          PeerPacket.RELEASE_REPLY_FIELD_NUMBER,
+          PeerPacket.READ_INDEX_FIELD_NUMBER,
+          PeerPacket.READ_INDEX_REPLY_FIELD_NUMBER ->
+          Bounds.MESSAGE_BYTES;
+      default -> Bounds.WORD_BYTES;
+    };
   }
 
   /** The number of the packet's body; 0 if it has none. */

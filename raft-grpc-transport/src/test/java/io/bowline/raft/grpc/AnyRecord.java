@@ -12,12 +12,14 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.transport.GroupWord;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -80,6 +82,10 @@ final class AnyRecord {
           Founding.complete(RECORD));
     } else if (raw == StartPair.class) {
       return Combinators.combine(ordinals(), Arbitraries.longs()).as(StartPair::new);
+    } else if (raw == ReadMode.AtMostOld.class) {
+      return Arbitraries.longs()
+          .between(1, Duration.ofDays(365).toNanos())
+          .map(ReadMode.AtMostOld::new);
     } else if (raw == Packet.Said.class) {
       return Combinators.combine(
               Arbitraries.integers().between(1, PeerStream.MAX_GROUPS), any(GroupWord.class))

@@ -40,12 +40,15 @@ final class TestHost implements TransportHandler, AutoCloseable {
 
   record Connected(GroupLink link, DirectoryState directory) {}
 
+  record Gone(GroupId group, NodeId peer, long connection, int receivedBefore) {}
+
   final NodeId id;
   final GrpcTransport transport;
   final Queue<Received> received = new ConcurrentLinkedQueue<>();
   final Queue<Connected> connected = new ConcurrentLinkedQueue<>();
   final Queue<GroupLink> opened = new ConcurrentLinkedQueue<>();
   final Queue<GroupLink> closed = new ConcurrentLinkedQueue<>();
+  final Queue<Gone> gone = new ConcurrentLinkedQueue<>();
   private final Map<GroupId, DirectoryState> directories = new ConcurrentHashMap<>();
   private final Map<GroupLink, DirectoryState> heard = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
@@ -197,6 +200,11 @@ final class TestHost implements TransportHandler, AutoCloseable {
   @Override
   public void received(GroupId group, Peer from, Message message) {
     received.add(new Received(group, from, message));
+  }
+
+  @Override
+  public void gone(GroupId group, NodeId peer, long connection) {
+    gone.add(new Gone(group, peer, connection, received.size()));
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
@@ -92,13 +93,17 @@ class WireGoldenTest {
                 290,
                 List.of(new TermRun(4, 200, 290), new TermRun(3, 1, 199)))),
         raft(new Message.Heartbeat(N1, 6, 2, 1000, 299, 50)),
-        raft(new Message.HeartbeatReply(N1, 6, 2, 1000)),
+        raft(new Message.HeartbeatReply(N1, 6, 2, 1000, 298, true, 40)),
         raft(
             new Message.SnapshotChunk(
                 N1, 6, 2, SNAPSHOT, LAST, 8192, 4096, Payload.of(new byte[] {1, 2, 3}))),
         raft(new Message.SnapshotReply(N1, 6, 2, SNAPSHOT, 4099)),
         raft(new Message.StateLostReply(N1, 6, 2, 4099)),
         raft(new Message.TimeoutNow(N1, 6)),
+        raft(new Message.Release(N1, 6)),
+        raft(new Message.ReleaseReply(N1, 6)),
+        raft(new Message.ReadIndex(N1, 6, 77)),
+        raft(new Message.ReadIndexReply(N1, 6, 77, 299)),
         new Packet.Said(2, new GroupWord.Removed(GROUP, 7, new Incarnation(-2, 99), 300)));
   }
 
@@ -119,7 +124,11 @@ class WireGoldenTest {
         new ClientRequest.OpenSession(1, GROUP, 5_000, KEY),
         new ClientRequest.Command(2, GROUP, 5_000, SESSION, payload),
         new ClientRequest.Query(3, GroupId.of("other"), 5_000, payload),
-        new ClientRequest.CloseSession(4, GROUP, 5_000, SESSION));
+        new ClientRequest.CloseSession(4, GROUP, 5_000, SESSION),
+        new ClientRequest.Query(7, GROUP, 5_000, payload, ReadMode.lease()),
+        new ClientRequest.Query(8, GROUP, 5_000, payload, ReadMode.anyMember()),
+        new ClientRequest.Query(9, GROUP, 5_000, payload, new ReadMode.AtLeast(FOUNDING, 301)),
+        new ClientRequest.Query(10, GROUP, 5_000, payload, new ReadMode.AtMostOld(9_000)));
   }
 
   private static List<ClientReply> replies() {
@@ -135,7 +144,9 @@ class WireGoldenTest {
             new Refusal.Invalid("too large"),
             new Refusal.NotFounded("it waits for n3"),
             new Refusal.NotServed("no such group"),
-            new Refusal.OtherFounding(FOUNDING, new FoundingId(7, -8)));
+            new Refusal.OtherFounding(FOUNDING, new FoundingId(7, -8)),
+            new Refusal.NotYet(301, 299),
+            new Refusal.Unconfirmed("no leader answers"));
     return Stream.<ClientReply>concat(
             Stream.of(
                 new ClientReply.Done(1, 301, Payload.of(new byte[] {9})),
@@ -220,6 +231,11 @@ class WireGoldenTest {
                 .toList());
     assertThat(requests().stream().map(r -> r.getClass().getSimpleName()))
         .containsAll(names(ClientRequest.class));
+    assertThat(
+            requests().stream()
+                .filter(ClientRequest.Query.class::isInstance)
+                .map(r -> ((ClientRequest.Query) r).mode().getClass().getSimpleName()))
+        .containsAll(names(ReadMode.class));
     assertThat(replies().stream().map(r -> r.getClass().getSimpleName()))
         .containsAll(names(ClientReply.class));
     assertThat(
