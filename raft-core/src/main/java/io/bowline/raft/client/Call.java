@@ -2,6 +2,8 @@ package io.bowline.raft.client;
 
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionKey;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,9 @@ abstract class Call implements ClientLoop.Event {
   final Kind kind;
   final Payload payload;
   final long deadlineNanos;
+
+  /** Of a query; all other calls need the leader, as the default mode does. */
+  final ReadMode mode;
 
   /** Somebody waits for it in a blocking call: completed by the loop, not by the executor. */
   final boolean waitedFor;
@@ -45,6 +50,9 @@ abstract class Call implements ClientLoop.Event {
   /** How often it was sent. */
   int attempts;
 
+  /** Of a query for at least an index: how far the node was that has answered last. */
+  Refusal.@Nullable NotYet notYet;
+
   @Nullable Outcome<Payload> outcome;
 
   /** Neighbours in {@link CallList}. */
@@ -52,16 +60,22 @@ abstract class Call implements ClientLoop.Event {
 
   @Nullable Call next;
 
-  Call(Kind kind, Payload payload, long deadlineNanos, boolean waitedFor) {
+  Call(Kind kind, ReadMode mode, Payload payload, long deadlineNanos, boolean waitedFor) {
     this.kind = kind;
+    this.mode = mode;
     this.payload = payload;
     this.deadlineNanos = deadlineNanos;
     this.waitedFor = waitedFor;
   }
 
   @Override
-  public void happen(Conversation conversation) {
-    conversation.accept(this);
+  public void happen(Conversations conversations) {
+    conversations.of(this).accept(this);
+  }
+
+  /** Only a leader answers it, so its answer shows who leads. */
+  boolean needsLeader() {
+    return mode.needsLeader();
   }
 
   /**

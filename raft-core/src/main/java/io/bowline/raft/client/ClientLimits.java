@@ -2,11 +2,13 @@ package io.bowline.raft.client;
 
 import io.bowline.raft.model.GroupId;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The settings of a client, checked; times in ns. */
 record ClientLimits(
     GroupId group,
     List<String> addresses,
+    @Nullable String readFrom,
     long timeoutNanos,
     long attemptTimeoutNanos,
     long backOffNanos,

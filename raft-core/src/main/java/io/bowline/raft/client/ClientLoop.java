@@ -5,18 +5,17 @@ import io.bowline.raft.threads.StackRoom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a conversation on whichever thread has something for it: one at a time, and the others leave
- * their events and go. So a lone request leaves on its caller's own thread, and what comes while
- * another thread is at work is taken together when that one comes back for more.
+ * Runs the conversations on whichever thread has something for them: one at a time, and the others
+ * leave their events and go. So a lone request leaves on its caller's own thread, and what comes
+ * while another thread is at work is taken together when that one comes back for more.
  */
 final class ClientLoop {
-  /** Something that happened, to be told to the conversation. */
+  /** Something that happened, to be told to the conversations. */
   interface Event {
-    void happen(Conversation conversation);
+    void happen(Conversations conversations);
   }
 
   private static final GuardedLog LOG = GuardedLog.of(ClientLoop.class);
@@ -25,7 +24,7 @@ final class ClientLoop {
   private static final int ROUNDS_AT_A_TIME = 16;
 
   private final ClientEnvironment environment;
-  private final Conversation conversation;
+  private final Conversations conversations;
   private final Deliveries deliveries;
   private final ConcurrentLinkedQueue<Event> mailbox = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
@@ -35,7 +34,7 @@ final class ClientLoop {
 
   private long timerNanos;
 
-  /** Run once, when the conversation is over. */
+  /** Run once, when the conversations are over. */
   private final Runnable atEnd;
 
   private boolean over;
@@ -51,9 +50,7 @@ final class ClientLoop {
     this.environment = environment;
     this.atEnd = atEnd;
     this.deliveries = new Deliveries(callbacks, this::signal);
-    RandomGenerator random = environment.random();
-    Route route = new Route(limits, transport, this, random, counters, environment.nanoTime());
-    this.conversation = new Conversation(limits, route, budget, counters, random);
+    this.conversations = new Conversations(limits, transport, this, environment, budget, counters);
   }
 
   /** Throws if this thread runs a callback: what it would wait for is told behind it. */
@@ -107,12 +104,12 @@ final class ClientLoop {
 
   private void round() {
     long now = environment.nanoTime();
-    conversation.begin(now);
+    conversations.begin(now);
     try {
       for (Event event = mailbox.poll(); event != null; event = mailbox.poll()) {
-        event.happen(conversation);
+        event.happen(conversations);
       }
-      conversation.proceed();
+      conversations.proceed();
     } catch (RuntimeException | Error broken) {
       breakDown(broken);
     }
@@ -120,24 +117,24 @@ final class ClientLoop {
       tell(now);
     } catch (RuntimeException | Error broken) {
       breakDown(broken);
-      deliveries.deliver(conversation.takeEnded());
+      deliveries.deliver(conversations.takeEnded());
     }
   }
 
   private void tell(long now) {
-    deliveries.deliver(conversation.takeEnded());
-    if (conversation.isOver() && !over) {
+    deliveries.deliver(conversations.takeEnded());
+    if (conversations.isOver() && !over) {
       over = true;
       atEnd.run();
     }
-    arm(now, Math.min(conversation.untilNextNanos(), deliveries.watch(now)));
+    arm(now, Math.min(conversations.untilNextNanos(), deliveries.watch(now)));
   }
 
   /** Our own bug, or the transport's: nobody may wait for ever because of it. */
   private void breakDown(Throwable broken) {
     LOG.error(broken, "the client's loop broke and is closed: open another");
     try {
-      conversation.breakOff("the client's loop broke: " + broken);
+      conversations.breakOff("the client's loop broke: " + broken);
     } catch (RuntimeException | Error again) {
       LOG.error(again, "and so did its closing");
     }

@@ -1,12 +1,13 @@
 package io.bowline.raft.client;
 
 import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionKey;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
@@ -23,16 +24,13 @@ import org.jspecify.annotations.Nullable;
 final class Conversation {
   private final ClientLimits limits;
   private final Route route;
-  private final Budget budget;
+
   private final ClientCounters counters;
   private final SendQueue queue;
   private final RandomGenerator random;
-  private final Pinned pinned = new Pinned();
+  private final Pinned pinned;
+  private final PendingCalls pending;
 
-  /** All commands and queries without an outcome, in the order of their deadlines. */
-  private final CallList pending = new CallList();
-
-  private List<Call> ended = new ArrayList<>();
   private long now;
   private @Nullable Session session;
   private @Nullable Call opening;
@@ -50,13 +48,15 @@ final class Conversation {
   Conversation(
       ClientLimits limits,
       Route route,
+      Pinned pinned,
       Budget budget,
       ClientCounters counters,
       RandomGenerator random) {
     this.limits = limits;
     this.random = random;
     this.route = route;
-    this.budget = budget;
+    this.pinned = pinned;
+    this.pending = new PendingCalls(limits.timeoutNanos(), budget);
     this.counters = counters;
     this.queue = new SendQueue(limits, counters);
   }
@@ -70,8 +70,13 @@ final class Conversation {
   void accept(Call call) {
     pending.add(call);
     String because = closedBecause;
+    FoundingId here = pinned.founding();
     if (because != null) {
-      giveUp(call, because);
+      pending.giveUpAll(because, leader);
+    } else if (here != null
+        && call.mode instanceof ReadMode.AtLeast least
+        && !least.founding().equals(here)) {
+      pending.refuse(call, new Refusal.OtherFounding(least.founding(), here), leader);
     } else {
       queue.add(call);
     }
@@ -79,7 +84,8 @@ final class Conversation {
 
   /** What is due and what can be sent, after the events of a round. */
   void proceed() {
-    endOverdue();
+    pending.endOverdue(now, trouble, pinned.refusal(), leader);
+    queue.trim();
     route.dropLingering();
     if (pending.isEmpty() || closedBecause != null) {
       return;
@@ -99,6 +105,10 @@ final class Conversation {
       opening.opens = SessionKey.draw(random);
       queue.addFirst(opening);
     }
+    Link scout = route.scoutToGreet();
+    if (scout != null) {
+      queue.greet(scout, new OwnCall(Call.Kind.GREET), pinned.founding());
+    }
     Link link = route.writable();
     if (link != null && link.greeted) {
       queue.sendOver(link, session);
@@ -114,12 +124,7 @@ final class Conversation {
   }
 
   List<Call> takeEnded() {
-    if (ended.isEmpty()) {
-      return List.of();
-    }
-    List<Call> taken = ended;
-    ended = new ArrayList<>();
-    return taken;
+    return pending.takeEnded();
   }
 
   // Links.
@@ -144,6 +149,7 @@ final class Conversation {
   void answered(Link link, List<ClientReply> replies) {
     link.silentSinceNanos = now;
     boolean done = false;
+    boolean leads = false;
     boolean rest = false;
     ClientReply.@Nullable Refused elsewhere = null;
     for (ClientReply reply : replies) {
@@ -165,11 +171,16 @@ final class Conversation {
         rest |= !link.greeted;
       } else if (reply instanceof ClientReply.Done answer) {
         done = true;
+        leads |= call.needsLeader();
         done(call, answer);
       } else if (reply instanceof ClientReply.Refused refused) {
         call.uncertain--;
         Refusal refusal = refused.refusal();
-        if (isElsewhere(refusal)) {
+        if (refusal instanceof Refusal.NotYet notYet) {
+          call.notYet = notYet;
+          elsewhere = isAtLeader(link, refused) ? elsewhere : refused;
+          queue.repeat(call, link, reply.id());
+        } else if (isElsewhere(refusal)) {
           elsewhere = refused;
           queue.repeat(call, link, reply.id());
         } else {
@@ -182,19 +193,28 @@ final class Conversation {
       }
     }
     if (done) {
-      route.succeeded(link);
+      route.succeeded(link, leads);
       pinned.forgive();
     }
     turn(link, elsewhere, rest);
     endIfTurnedAwayByAll();
   }
 
-  private static boolean isElsewhere(Refusal refusal) {
+  /** Then no other node is further; the members may know it by another name than this client. */
+  private static boolean isAtLeader(Link link, ClientReply.Refused refused) {
+    String hint = refused.leaderAddress();
+    return hint != null && (link.hasLed || hint.equals(link.address));
+  }
+
+  /** Another founding than that of a node of the pinned one is the fault of the call's index. */
+  private boolean isElsewhere(Refusal refusal) {
     return refusal instanceof Refusal.NotLeader
         || refusal instanceof Refusal.Closed
         || refusal instanceof Refusal.NotServed
         || refusal instanceof Refusal.NotFounded
-        || refusal instanceof Refusal.OtherFounding;
+        || refusal instanceof Refusal.Unconfirmed
+        || (refusal instanceof Refusal.OtherFounding other
+            && !other.here().equals(pinned.founding()));
   }
 
   /** Why nothing may be asked over this link; {@code null} if it may, or is not known yet. */
@@ -209,7 +229,10 @@ final class Conversation {
     boolean stranger = refusal instanceof Refusal.NotServed && pinned.founding() == null;
     if (link.greeted) {
       pinned.welcomed(link.address);
-      route.greeted(link);
+      Link left = route.greeted(link);
+      if (left != null) {
+        queue.repeatAll(left);
+      }
     } else if (refusal instanceof Refusal.OtherFounding || stranger) {
       trouble = link.address + " answered " + refusal;
       pinned.turnedAway(link.address, Objects.requireNonNull(refusal));
@@ -224,13 +247,7 @@ final class Conversation {
     if (refusal == null || !pinned.isTurnedAwayBy(route.addresses())) {
       return;
     }
-    for (Call call = pending.first(); call != null; call = pending.first()) {
-      end(
-          call,
-          call.mayHaveBeenApplied()
-              ? new Outcome.Unknown<>("an earlier attempt was not answered; now " + refusal)
-              : new Outcome.NotCommitted<>(refusal, null));
-    }
+    pending.refuseAll(refusal);
     queue.clear();
     opening = null;
     pinned.forgive(); // what is asked later tries them all again
@@ -252,10 +269,7 @@ final class Conversation {
     if (elsewhere != null && link == route.current()) {
       trouble = link.address + " answered " + elsewhere.refusal();
       leader = elsewhere.leader();
-      String hint = elsewhere.leaderAddress();
-      if (!(elsewhere.refusal() instanceof Refusal.NotLeader)) {
-        hint = null; // what a node believed when it stopped is no hint
-      }
+      String hint = isHint(link, elsewhere) ? elsewhere.leaderAddress() : null;
       if (!link.address.equals(hint)) {
         queue.repeatAll(link);
       }
@@ -266,11 +280,25 @@ final class Conversation {
     queue.repeatFirst();
   }
 
+  /**
+   * What a node believed when it stopped is no hint, unless it names the one it has handed over to.
+   */
+  private static boolean isHint(Link link, ClientReply.Refused refused) {
+    Refusal refusal = refused.refusal();
+    if (refusal instanceof Refusal.Closed) {
+      return link.hasLed && !link.address.equals(refused.leaderAddress());
+    }
+    return refusal instanceof Refusal.NotLeader
+        || refusal instanceof Refusal.NotYet
+        || refusal instanceof Refusal.Unconfirmed;
+  }
+
   private void done(Call call, ClientReply.Done answer) {
     if (call.ended()) {
       return;
     }
-    Outcome<Payload> outcome = new Outcome.Committed<>(Objects.requireNonNull(pinned.founding()), answer.index(), answer.reply());
+    FoundingId founding = Objects.requireNonNull(pinned.founding());
+    Outcome<Payload> outcome = new Outcome.Committed<>(founding, answer.index(), answer.reply());
     if (call == opening) {
       call.outcome = outcome;
       opening = null;
@@ -278,7 +306,7 @@ final class Conversation {
           new Session(answer.index(), Objects.requireNonNull(call.opens), limits.maxInFlight());
       counters.sessions.incrementAndGet();
     } else {
-      end(call, outcome);
+      pending.end(call, outcome);
     }
   }
 
@@ -299,11 +327,7 @@ final class Conversation {
       return true;
     }
     if (!call.ended()) {
-      end(
-          call,
-          call.mayHaveBeenApplied()
-              ? new Outcome.Unknown<>("an earlier attempt was not answered; then " + refusal)
-              : new Outcome.NotCommitted<>(refusal, leader));
+      pending.refuse(call, refusal, leader);
     }
     return false;
   }
@@ -316,37 +340,6 @@ final class Conversation {
   }
 
   // Endings.
-
-  private void endOverdue() {
-    for (Call first = pending.first();
-        first != null && first.deadlineNanos - now <= 0;
-        first = pending.first()) {
-      String detail = "no answer within " + limits.timeoutNanos() / 1_000_000 + " ms; " + trouble;
-      end(
-          first,
-          first.mayHaveBeenApplied()
-              ? new Outcome.Unknown<>(detail)
-              : new Outcome.NotCommitted<>(outOfTime(detail), leader));
-    }
-    queue.trim();
-  }
-
-  /** Which group was found instead says more than that time ran out. */
-  private Refusal outOfTime(String detail) {
-    Refusal turnedAway = pinned.refusal();
-    return turnedAway == null ? new Refusal.TimedOut(detail) : turnedAway;
-  }
-
-  private void end(Call call, Outcome<Payload> outcome) {
-    call.outcome = outcome;
-    pending.remove(call);
-    Session numbered = call.session;
-    if (numbered != null) {
-      numbered.ended(call);
-    }
-    budget.give(call.payload.length());
-    ended.add(call);
-  }
 
   /** Ends everything that is under way, and the session; what comes later ends at once. */
   void close(String because) {
@@ -374,22 +367,12 @@ final class Conversation {
 
   private void endAll(String because) {
     closedBecause = because;
-    for (Call call = pending.first(); call != null; call = pending.first()) {
-      giveUp(call, because);
-    }
+    pending.giveUpAll(because, leader);
     queue.clear();
   }
 
   /** Everything has ended and every link is closed. */
   boolean isOver() {
     return closedBecause != null && route.isOver();
-  }
-
-  private void giveUp(Call call, String because) {
-    end(
-        call,
-        call.mayHaveBeenApplied()
-            ? new Outcome.Unknown<>(because)
-            : new Outcome.NotCommitted<>(new Refusal.Closed(because), leader));
   }
 }

@@ -10,11 +10,22 @@ final class Link implements ClientTransport.Listener {
   final String address;
   final CallWindow inFlight = new CallWindow();
 
+  /** Of the conversation with the nearest node. */
+  final boolean isForReads;
+
   /** Open, and the last send was taken. */
   boolean writable;
 
-  /** Nobody said that this node leads: until it shows, it gets one request at a time. */
+  /**
+   * Nobody said that this node leads: until it shows, it gets one request for a leader at a time.
+   */
   boolean probing;
+
+  /** The id of the newest request that only a leader answers; 0 if there was none. */
+  long leaderRequest;
+
+  /** Its node has answered as a leader does. */
+  boolean hasLed;
 
   /** Under way on this link; without an answer to it nothing else is asked. */
   @Nullable Call greeting;
@@ -34,8 +45,9 @@ final class Link implements ClientTransport.Listener {
   private final ClientLoop loop;
   private ClientTransport.@Nullable Connection connection;
 
-  Link(String address, ClientLoop loop, long nowNanos) {
+  Link(String address, boolean isForReads, ClientLoop loop, long nowNanos) {
     this.address = address;
+    this.isForReads = isForReads;
     this.loop = loop;
     this.silentSinceNanos = nowNanos;
   }
@@ -65,21 +77,21 @@ final class Link implements ClientTransport.Listener {
 
   @Override
   public void opened() {
-    loop.post(conversation -> conversation.opened(this));
+    loop.post(all -> all.of(this).opened(this));
   }
 
   @Override
   public void replies(List<ClientReply> replies) {
-    loop.post(conversation -> conversation.answered(this, replies));
+    loop.post(all -> all.of(this).answered(this, replies));
   }
 
   @Override
   public void writable() {
-    loop.post(conversation -> conversation.writable(this));
+    loop.post(all -> all.of(this).writable(this));
   }
 
   @Override
   public void closed(String reason) {
-    loop.post(conversation -> conversation.lost(this, reason));
+    loop.post(all -> all.of(this).lost(this, reason));
   }
 }

@@ -2,11 +2,12 @@ package io.bowline.raft.client;
 
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.ReadMode;
 
 /** A call that the client makes for itself; nobody waits for its outcome. */
 final class OwnCall extends Call {
   OwnCall(Kind kind) {
-    super(kind, Payload.EMPTY, 0, false);
+    super(kind, ReadMode.linearizable(), Payload.EMPTY, 0, false);
   }
 
   @Override

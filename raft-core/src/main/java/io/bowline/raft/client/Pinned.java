@@ -5,6 +5,7 @@ import io.bowline.raft.model.Refusal;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,18 +14,33 @@ import org.jspecify.annotations.Nullable;
  */
 final class Pinned {
   private final Set<String> turnedAwayBy = new HashSet<>();
-  private @Nullable FoundingId founding;
+  private final AtomicReference<@Nullable FoundingId> founding;
   private @Nullable Refusal refusal;
 
+  Pinned() {
+    this(new AtomicReference<>());
+  }
+
+  private Pinned(AtomicReference<@Nullable FoundingId> founding) {
+    this.founding = founding;
+  }
+
+  /**
+   * For another conversation of the same client: one founding, but each is turned away by itself.
+   */
+  Pinned sibling() {
+    return new Pinned(founding);
+  }
+
   @Nullable FoundingId founding() {
-    return founding;
+    return founding.get();
   }
 
   /** Takes the first founding it is told; says whether this is that one. */
   @Nullable Refusal meet(FoundingId here) {
-    FoundingId asked = founding;
+    FoundingId asked = founding.get();
     if (asked == null) {
-      founding = here;
+      founding.set(here);
       return null;
     }
     return asked.equals(here) ? null : new Refusal.OtherFounding(asked, here);

@@ -4,7 +4,9 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -102,7 +104,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
    * @throws CommandTooLargeException if it encodes to over {@code maxCommandBytes}
    */
   public CompletableFuture<Outcome<R>> submit(C command) {
-    return ask(Call.Kind.COMMAND, command, false);
+    return ask(Call.Kind.COMMAND, ReadMode.linearizable(), command, false);
   }
 
   /**
@@ -116,7 +118,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
    */
   public Outcome<R> submitAndWait(C command) throws InterruptedException {
     refuseInCallback();
-    return await(ask(Call.Kind.COMMAND, command, true));
+    return await(ask(Call.Kind.COMMAND, ReadMode.linearizable(), command, true));
   }
 
   /**
@@ -129,11 +131,26 @@ public final class RaftClient<C, R> implements AutoCloseable {
    *     Unknown}
    */
   public CompletableFuture<Outcome<R>> query(C query) {
-    return ask(Call.Kind.QUERY, query, false);
+    return query(query, ReadMode.linearizable());
   }
 
   /**
-   * Asks a question that changes nothing and waits for the answer, see {@link #query}.
+   * Asks a question that changes nothing, of a state as new as the mode says. A mode that needs the
+   * leader goes there, any other to the node of {@link RaftClientBuilder#readFrom}, or without one
+   * to the node that the client talks to.
+   *
+   * @param query encoded before this method returns; may be changed afterwards
+   * @param mode how new the answer must be
+   * @return as of {@link #query(Object)}. Refused with {@code NotYet} at the timeout if the index
+   *     asked for was not reached, at once with {@code OtherFounding} if it is of another founding,
+   *     and with {@code Invalid} for a lease in a group without leases
+   */
+  public CompletableFuture<Outcome<R>> query(C query, ReadMode mode) {
+    return ask(Call.Kind.QUERY, Objects.requireNonNull(mode, "mode"), query, false);
+  }
+
+  /**
+   * Asks a question that changes nothing and waits for the answer, see {@link #query(Object)}.
    *
    * @param query encoded once; may be changed afterwards
    * @return its outcome, at the latest after the client's timeout; never {@code Unknown}
@@ -141,8 +158,22 @@ public final class RaftClient<C, R> implements AutoCloseable {
    * @throws IllegalStateException in a callback of this client: it would wait for itself
    */
   public Outcome<R> queryAndWait(C query) throws InterruptedException {
+    return queryAndWait(query, ReadMode.linearizable());
+  }
+
+  /**
+   * Asks a question that changes nothing and waits for the answer, see {@link #query(Object,
+   * ReadMode)}.
+   *
+   * @param query encoded once; may be changed afterwards
+   * @param mode how new the answer must be
+   * @return its outcome, at the latest after the client's timeout; never {@code Unknown}
+   * @throws InterruptedException if interrupted while it waits
+   * @throws IllegalStateException in a callback of this client: it would wait for itself
+   */
+  public Outcome<R> queryAndWait(C query, ReadMode mode) throws InterruptedException {
     refuseInCallback();
-    return await(ask(Call.Kind.QUERY, query, true));
+    return await(ask(Call.Kind.QUERY, Objects.requireNonNull(mode, "mode"), query, true));
   }
 
   /**
@@ -163,10 +194,11 @@ public final class RaftClient<C, R> implements AutoCloseable {
   @Override
   public void close() {
     loop.requireStack();
-    loop.post(conversation -> conversation.close("the client is closed"));
+    loop.post(all -> all.close("the client is closed"));
   }
 
-  private CompletableFuture<Outcome<R>> ask(Call.Kind kind, C value, boolean waitedFor) {
+  private CompletableFuture<Outcome<R>> ask(
+      Call.Kind kind, ReadMode mode, C value, boolean waitedFor) {
     Codec<C> codec = commands;
     byte[] bytes;
     try {
@@ -187,7 +219,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
     }
     long deadline = environment.nanoTime() + limits.timeoutNanos();
     Question<R> question =
-        new Question<>(kind, Payload.of(bytes), deadline, waitedFor, replies, loop);
+        new Question<>(kind, mode, Payload.of(bytes), deadline, waitedFor, replies, loop);
     loop.post(question);
     return question.future;
   }
@@ -267,12 +299,13 @@ public final class RaftClient<C, R> implements AutoCloseable {
 
     Question(
         Kind kind,
+        ReadMode mode,
         Payload payload,
         long deadline,
         boolean waitedFor,
         Codec<R> codec,
         ClientLoop loop) {
-      super(kind, payload, deadline, waitedFor);
+      super(kind, mode, payload, deadline, waitedFor);
       this.codec = codec;
       this.future = new Answer<>(loop);
     }
@@ -285,7 +318,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
     private Outcome<R> decoded(Outcome<Payload> ending) {
       if (ending instanceof Outcome.Committed<Payload> done) {
         try {
-          return new Outcome.Committed<>(done.founding(), done.index(), codec.decode(done.reply().view()));
+          return new Outcome.Committed<>(
+              done.founding(), done.index(), codec.decode(done.reply().view()));
         } catch (RuntimeException | Error thrown) {
           return undecodable(done.index(), thrown);
         }

@@ -28,6 +28,7 @@ public final class RaftClientBuilder<C, R> {
   private @Nullable Codec<?> commands;
   private @Nullable Codec<?> replies;
   private List<String> addresses = List.of();
+  private @Nullable String readFrom;
   private @Nullable ClientTransport transport;
   private @Nullable ClientEnvironment environment;
   private @Nullable Executor callbacks;
@@ -86,6 +87,20 @@ public final class RaftClientBuilder<C, R> {
    */
   public RaftClientBuilder<C, R> addresses(List<String> values) {
     addresses = values;
+    return this;
+  }
+
+  /**
+   * The nearest node, a follower or learner as well: the queries that any member serves go there,
+   * over a connection of their own. While it is down, silent, cut off from its leader or behind,
+   * they go to another node, and come back later. By default they go to whichever node the client
+   * talks to, mostly the leader.
+   *
+   * @param address {@code host:port}; need not be one of {@link #addresses}
+   * @return this builder
+   */
+  public RaftClientBuilder<C, R> readFrom(String address) {
+    readFrom = requireNonNull(address, "address");
     return this;
   }
 
@@ -150,7 +165,8 @@ public final class RaftClientBuilder<C, R> {
 
   /**
    * The pause after a failure that names no leader: from {@code first}, doubling, to {@code most},
-   * each with jitter. 10 ms and 200 ms by default; 1 ms to 24 h.
+   * each with jitter; while a leader is looked for it doubles at every third node that is asked. 10
+   * ms and 200 ms by default; 1 ms to 24 h.
    *
    * @param first the shortest pause
    * @param most the longest pause
@@ -232,6 +248,10 @@ public final class RaftClientBuilder<C, R> {
             && addresses.stream().noneMatch(address -> address == null || address.isBlank()),
         "addresses=%s must be at least one host:port, none of them blank",
         addresses);
+    problems.unless(
+        readFrom == null || !readFrom.isBlank(),
+        "readFrom='%s' must be a host:port; leave it out to read where the client writes",
+        String.valueOf(readFrom));
     problems.within("timeout", timeout, SHORTEST, LONGEST);
     problems.within("attemptTimeout", attemptTimeout, SHORTEST, LONGEST);
     boolean isPause = problems.within("backOff", backOff, SHORTEST, LONGEST);
@@ -252,6 +272,7 @@ public final class RaftClientBuilder<C, R> {
     return new ClientLimits(
         requireNonNull(group),
         List.copyOf(new LinkedHashSet<>(addresses)),
+        readFrom,
         timeout.toNanos(),
         attemptTimeout.toNanos(),
         backOff.toNanos(),

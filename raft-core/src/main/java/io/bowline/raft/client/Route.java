@@ -6,11 +6,13 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The links of a client: one to the node that it believes to lead, and older ones that still owe
- * answers. Decides when to turn to another node; the conversation knows what was sent.
+ * The links of a client: one to the node that it believes to lead, or that it reads from, and older
+ * ones that still owe answers. Decides when to turn to another node; the conversation knows what
+ * was sent.
  */
 final class Route {
   /** So many redirects in a row for each known address, then each costs a pause. */
@@ -23,6 +25,10 @@ final class Route {
   private final ClientTransport transport;
   private final ClientLoop loop;
   private final ClientCounters counters;
+
+  /** Where it would rather be, if it does not look for a leader. */
+  private final @Nullable Home home;
+
   private final LeaderCache leaders;
   private final RetryPolicy retries;
   private final List<Link> lingering = new ArrayList<>();
@@ -36,6 +42,7 @@ final class Route {
 
   Route(
       ClientLimits limits,
+      @Nullable Home home,
       ClientTransport transport,
       ClientLoop loop,
       RandomGenerator random,
@@ -45,10 +52,17 @@ final class Route {
     this.transport = transport;
     this.loop = loop;
     this.counters = counters;
+    this.home = home;
+    List<String> given =
+        home == null
+            ? limits.addresses()
+            : Stream.concat(Stream.of(home.address), limits.addresses().stream())
+                .distinct()
+                .toList();
     this.leaders =
         new LeaderCache(
-            limits.addresses(),
-            random.nextInt(limits.addresses().size()),
+            given,
+            home == null ? random.nextInt(given.size()) : 0,
             PATIENT_ATTEMPTS * limits.attemptTimeoutNanos());
     this.retries = new RetryPolicy(random, limits.backOffNanos(), limits.maxBackOffNanos());
     this.now = nowNanos;
@@ -70,16 +84,33 @@ final class Route {
     }
     Link link = current;
     if (link == null) {
-      connect();
+      Link next = new Link(leaders.target(), home != null, loop, now);
+      next.probing = !leaders.isHinted();
+      current = next;
+      connect(next);
       return null;
     }
     return link.writable ? link : null;
   }
 
-  private void connect() {
-    Link link = new Link(leaders.target(), loop, now);
-    link.probing = !leaders.isHinted();
-    current = link;
+  /**
+   * A link to the home that has not been asked yet; begins one when the reads were away for long
+   * enough.
+   */
+  @Nullable Link scoutToGreet() {
+    if (home == null || current == null || current.address.equals(home.address)) {
+      return null;
+    }
+    if (home.isDue(now)) {
+      Link next = new Link(home.address, true, loop, now);
+      home.send(next);
+      connect(next);
+    }
+    Link scout = home.scout();
+    return scout != null && scout.writable && scout.inFlight.next() == 1 ? scout : null;
+  }
+
+  private void connect(Link link) {
     counters.connects.incrementAndGet();
     try {
       link.connect(transport);
@@ -99,22 +130,43 @@ final class Route {
     link.writable = link.open && !link.closed;
   }
 
-  /** Its node is one of the group. */
-  void greeted(Link link) {
+  /** Its node is one of the group. If that is the home again, says which link is left for it. */
+  @Nullable Link greeted(Link link) {
     leaders.answered(link.address);
+    if (home == null || !home.arrived(link)) {
+      return null;
+    }
+    Link left = current;
+    if (left != null) {
+      leave(left);
+    }
+    current = link;
+    leaders.confirmed(link.address);
+    leaders.follow(link.address, now);
+    return left;
   }
 
   void learn(ClientReply.Members news) {
     leaders.members(news.index(), news.addresses());
   }
 
-  /** An answer that only a leader gives. */
-  void succeeded(Link link) {
-    link.probing = false;
+  /** Calls were served there; {@code leads}: one of them as only a leader does. */
+  void succeeded(Link link, boolean leads) {
+    if (!leads && link.leaderRequest != 0) {
+      return; // the search for a leader goes on, at its pace
+    }
     redirectsInARow = 0;
     lost = null;
     retries.succeeded();
     leaders.confirmed(link.address);
+    if (home != null && link == current && link.address.equals(home.address)) {
+      home.served();
+    }
+    if (!leads) {
+      return;
+    }
+    link.probing = false;
+    link.hasLed = true;
     if (link == current) {
       counters.leads(link.address);
     } else if (current == null) {
@@ -127,16 +179,20 @@ final class Route {
     pauseUntilNanos = now + retries.backOffNanos();
   }
 
+  private void pauseSearch() {
+    pauseUntilNanos = now + retries.searchNanos();
+  }
+
   /** Follows a hint at once if it can be believed; otherwise the next address has its turn. */
   void redirect(Link from, @Nullable String hint) {
     if (from.address.equals(hint)) {
-      pause(); // it leads, but is not ready yet
+      pauseSearch(); // it leads, but is not ready yet
       return;
     }
     leave(from);
     if (!leaders.follow(hint, now)) {
       leaders.rotate(now);
-      pause();
+      pauseSearch();
       return;
     }
     counters.redirects.incrementAndGet();
@@ -192,7 +248,7 @@ final class Route {
 
   private void turnAway(Link link, long suspicionNanos) {
     current = null;
-    pause();
+    pauseSearch();
     leaders.suspect(link.address, Math.max(pauseUntilNanos, now + suspicionNanos));
     leaders.rotate(now);
   }
@@ -209,6 +265,9 @@ final class Route {
 
   /** Closes the links that owe nothing any more, or owe it for too long. */
   void dropLingering() {
+    if (home != null && home.untilNextNanos(now) <= 0) {
+      home.dropScout();
+    }
     Iterator<Link> links = lingering.iterator();
     while (links.hasNext()) {
       Link link = links.next();
@@ -220,6 +279,9 @@ final class Route {
   }
 
   void closeAll() {
+    if (home != null) {
+      home.dropScout();
+    }
     Link link = current;
     if (link != null) {
       leave(link);
@@ -245,7 +307,7 @@ final class Route {
 
   /** Until something is due here; {@code working}: there are calls without an outcome. */
   long untilNextNanos(boolean working) {
-    long wait = Long.MAX_VALUE;
+    long wait = home == null ? Long.MAX_VALUE : home.untilNextNanos(now);
     for (Link link : lingering) {
       wait = Math.min(wait, link.lingerUntilNanos - now);
     }

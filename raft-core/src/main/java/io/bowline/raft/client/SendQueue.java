@@ -3,6 +3,7 @@ package io.bowline.raft.client;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.ReadMode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,11 +18,16 @@ final class SendQueue {
   private static final int MAX_BATCH_REQUESTS = 1_024;
   private static final int MAX_BATCH_BYTES = 256 << 10;
 
+  private static final long SHORTEST_WAIT_NANOS = 1_000_000;
+
   private final ClientLimits limits;
   private final ClientCounters counters;
 
   /** To be sent as they are: queries, the opening of a session, commands that have a number. */
   private final ArrayDeque<Call> ready = new ArrayDeque<>();
+
+  /** Queries that any member serves: they need not wait until a node has shown that it leads. */
+  private final ArrayDeque<Call> anywhere = new ArrayDeque<>();
 
   /** Commands that wait for a session, or for room in its window, to get their number. */
   private final ArrayDeque<Call> fresh = new ArrayDeque<>();
@@ -43,7 +49,11 @@ final class SendQueue {
   }
 
   void add(Call call) {
-    (call.kind == Call.Kind.COMMAND ? fresh : ready).add(call);
+    (call.kind == Call.Kind.COMMAND ? fresh : readyFor(call)).add(call);
+  }
+
+  private ArrayDeque<Call> readyFor(Call call) {
+    return call.needsLeader() ? ready : anywhere;
   }
 
   void addFirst(Call call) {
@@ -56,6 +66,7 @@ final class SendQueue {
 
   void clear() {
     ready.clear();
+    anywhere.clear();
     fresh.clear();
     sending.clear();
     toRepeat.clear();
@@ -66,6 +77,7 @@ final class SendQueue {
   void trim() {
     trim(fresh);
     trim(ready);
+    trim(anywhere);
   }
 
   private static void trim(ArrayDeque<Call> queue) {
@@ -110,7 +122,7 @@ final class SendQueue {
   private boolean gather(Link link, @Nullable Session numbering) {
     int most = MAX_BATCH_REQUESTS;
     if (link.probing) {
-      most = link.inFlight.isEmpty() ? 1 : 0;
+      most = link.inFlight.get(link.leaderRequest) == null ? 1 : 0;
     }
     int bytes = 0;
     while (sending.size() < most && bytes < MAX_BATCH_BYTES) {
@@ -130,6 +142,13 @@ final class SendQueue {
         bytes += call.payload.length();
       }
     }
+    while (!anywhere.isEmpty() && sending.size() < MAX_BATCH_REQUESTS && bytes < MAX_BATCH_BYTES) {
+      Call call = anywhere.remove();
+      if (!call.ended()) {
+        sending.add(call);
+        bytes += call.payload.length();
+      }
+    }
     return !sending.isEmpty();
   }
 
@@ -143,6 +162,9 @@ final class SendQueue {
       call.link = link;
       call.linkId = link.inFlight.add(call);
       call.sentNanos = now;
+      if (call.needsLeader()) {
+        link.leaderRequest = call.linkId;
+      }
       batch.add(request(call));
       repeated += call.attempts > 0 ? 1 : 0;
     }
@@ -171,13 +193,25 @@ final class SendQueue {
     Session of = call.session;
     if (of == null) {
       return call.kind == Call.Kind.QUERY
-          ? new ClientRequest.Query(call.linkId, group, left, call.payload)
+          ? new ClientRequest.Query(
+              call.linkId, group, waitNanos(call, left), call.payload, call.mode)
           : new ClientRequest.OpenSession(
               call.linkId, group, left, Objects.requireNonNull(call.opens));
     }
     return call.kind == Call.Kind.COMMAND
         ? new ClientRequest.Command(call.linkId, group, left, of.header(call), call.payload)
         : new ClientRequest.CloseSession(call.linkId, group, left, of.closingHeader());
+  }
+
+  /**
+   * For how long a node may keep a query. One that waits for an index says how far it is when that
+   * time is over: before it is taken for silent, and while another can still be asked.
+   */
+  private long waitNanos(Call query, long leftNanos) {
+    if (!(query.mode instanceof ReadMode.AtLeast)) {
+      return leftNanos;
+    }
+    return Math.min(Math.max(leftNanos / 2, SHORTEST_WAIT_NANOS), limits.attemptTimeoutNanos() / 2);
   }
 
   /** Everything that this link has not answered is to be sent again, elsewhere. */
@@ -235,7 +269,7 @@ final class SendQueue {
       if (call.kind == Call.Kind.OPEN_SESSION) {
         ready.addLast(call);
       } else {
-        ready.addFirst(call);
+        readyFor(call).addFirst(call);
       }
     }
     toRepeat.clear();

@@ -6,6 +6,7 @@ import io.bowline.raft.client.ScriptedNodes.Talk;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
@@ -137,6 +138,51 @@ class RaftClientLeaderTest extends ClientUnderTest {
     time.advance(Duration.ofMillis(10));
 
     assertThat(nodes.last().address).isNotEqualTo(talk.address);
+  }
+
+  @Test
+  void aLeaderThatClosesIsBelievedWhomItHasHandedOverTo() {
+    Talk leader = connected();
+    outcomes.add(client.submit("x"));
+    Refusal closed = new Refusal.Closed("closing");
+
+    leader.reply(new ClientReply.Refused(leader.lastRequest().id(), closed, NodeId.of("d"), "d"));
+    Talk next = nodes.last().open();
+    next.reply(new ClientReply.Refused(next.lastRequest().id(), closed, NodeId.of("e"), "e"));
+    time.advance(Duration.ofMillis(10));
+
+    assertThat(next.address).isEqualTo("d");
+    assertThat(nodes.last().address).as("who never led here is not believed").isIn("a", "b", "c");
+  }
+
+  /** Until the election is over the others name the dead one, whose machine refuses. */
+  @Test
+  void aLeaderThatIsElectedSoonIsFoundSoon() {
+    for (int electedAt = 20; electedAt <= 100; electedAt += 5) {
+      Duration lost = time.elapsed();
+      RaftClient<String, String> asker = builder().open();
+      outcomes.add(asker.query("x"));
+      Talk dead = nodes.last().open();
+      dead.done(dead.lastRequest(), 8, "");
+      CompletableFuture<Outcome<String>> outcome = asker.query("x");
+      dead.lose("reset");
+
+      for (Talk seen = dead; !outcome.isDone(); time.advance(Duration.ofMillis(1))) {
+        if (nodes.last().equals(seen)) {
+          continue;
+        }
+        seen = nodes.last();
+        if (seen.address.equals(dead.address)) {
+          seen.lose("refused");
+        } else if (time.elapsed().minus(lost).toMillis() < electedAt) {
+          seen.open().notLeader(seen.lastRequest(), dead.address);
+        } else {
+          seen.open().done(seen.lastRequest(), 9, "");
+        }
+      }
+
+      assertThat(time.elapsed().minus(lost).toMillis()).isLessThan(electedAt + 45);
+    }
   }
 
   @Test

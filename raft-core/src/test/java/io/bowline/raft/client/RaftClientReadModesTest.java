@@ -1,0 +1,258 @@
+package io.bowline.raft.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.client.ScriptedNodes.Talk;
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.ConfigException;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Each mode of a read goes to a node that can serve it, and away from one that cannot. */
+class RaftClientReadModesTest extends ClientUnderTest {
+  private static final FoundingId HERE = new FoundingId(1, 2);
+  private static final FoundingId THERE = new FoundingId(3, 4);
+  private static final ReadMode ANY = ReadMode.anyMember();
+  private static final ReadMode AT_LEAST_20 = new ReadMode.AtLeast(HERE, 20);
+  private static final Refusal UNCONFIRMED = new Refusal.Unconfirmed("no leader answers");
+  private static final Duration PAUSE = Duration.ofMillis(10);
+
+  private final RaftClient<String, String> near = builder().readFrom("near").open();
+
+  private static void refuse(Talk talk, Refusal refusal, String leader) {
+    talk.reply(
+        new ClientReply.Refused(talk.lastRequest().id(), refusal, NodeId.of(leader), leader));
+  }
+
+  private void serve(Talk talk) {
+    talk.done(talk.lastRequest(), 9, "y");
+    time.settle();
+  }
+
+  private Talk readNear(ReadMode mode) {
+    outcomes.add(near.query("x", mode));
+    return nodes.last();
+  }
+
+  /** The nearest node is cut off, and the reads are served by the leader that it has named. */
+  private Talk away() {
+    refuse(readNear(ANY).open(), UNCONFIRMED, "b");
+    Talk leader = nodes.last().open();
+    serve(leader);
+    return leader;
+  }
+
+  @Test
+  void theModeIsSentAndTheOutcomeNamesTheFounding() {
+    Talk leader = connected();
+    for (ReadMode mode :
+        List.of(
+            ReadMode.linearizable(),
+            ReadMode.lease(),
+            ANY,
+            AT_LEAST_20,
+            ReadMode.atMostOld(ATTEMPT))) {
+      CompletableFuture<Outcome<String>> read = client.query("x", mode);
+
+      assertThat(((ClientRequest.Query) leader.lastRequest()).mode()).isEqualTo(mode);
+      serve(leader);
+      assertThat(read).isCompletedWithValue(new Outcome.Committed<>(HERE, 9, "y"));
+    }
+  }
+
+  @Test
+  void anAnswerThatAnyMemberGivesIsNoProofOfALeader() {
+    outcomes.add(client.query("x", ANY));
+    outcomes.add(client.query("x", ANY));
+    Talk guessed = nodes.last().open();
+    assertThat(guessed.received()).hasSize(2);
+    serve(guessed);
+
+    outcomes.add(client.query("x"));
+    outcomes.add(client.query("x"));
+
+    assertThat(guessed.received())
+        .as("one is asked to find out, whatever read waits there")
+        .hasSize(3);
+    assertThat(client.stats().leader()).isNull();
+  }
+
+  @Test
+  void onlyReadsThatNeedNoLeaderGoToTheNearestNode() {
+    Talk home = readNear(ANY).open();
+    Talk other = readNear(ReadMode.lease()).open();
+    outcomes.add(near.query("x", AT_LEAST_20));
+
+    assertThat(home.address).isEqualTo("near");
+    assertThat(home.received()).hasSize(2);
+    assertThat(other.address).isIn("a", "b", "c");
+    assertThat(other.received()).hasSize(1);
+  }
+
+  @Test
+  void bothConversationsShareTheFoundingAndTheBudget() {
+    readNear(ANY).open();
+    nodes.founding = THERE;
+
+    Talk stranger = readNear(ReadMode.linearizable()).open();
+    for (int i = 0; i < 6; i++) {
+      readNear(ANY);
+    }
+
+    assertThat(stranger.greetings.get(0).pinned()).isEqualTo(HERE);
+    assertThat(stranger.received()).isEmpty();
+    assertThat(refusal(near.query("x", ANY))).isInstanceOf(Refusal.Overloaded.class);
+  }
+
+  @Test
+  void aNodeThatIsCutOffOrBehindIsLeftForTheLeaderThatItNames() {
+    for (Refusal refusal : List.of(UNCONFIRMED, new Refusal.NotYet(20, 5))) {
+      CompletableFuture<Outcome<String>> read =
+          builder().readFrom("near").open().query("x", AT_LEAST_20);
+
+      refuse(nodes.last().open(), refusal, "d");
+      serve(nodes.last().open());
+
+      assertThat(nodes.last().address).isEqualTo("d");
+      assertThat(read).isCompletedWithValue(new Outcome.Committed<>(HERE, 9, "y"));
+    }
+  }
+
+  @Test
+  void aNearestNodeThatIsDownOrSilentIsLeft() {
+    readNear(ANY).lose("refused");
+    time.advance(PAUSE);
+    assertThat(nodes.last().address).isEqualTo("a");
+
+    outcomes.add(builder().readFrom("b").open().query("x", ANY));
+    serve(nodes.talks.get(1).open());
+    assertThat(nodes.last().open().address).isEqualTo("b");
+    time.advance(ATTEMPT.plus(PAUSE));
+    assertThat(nodes.last().open().received()).hasSize(1);
+    assertThat(nodes.last().address).isEqualTo("a");
+  }
+
+  @Test
+  void readsComeBackWhenTheNearestNodeGreetsAgain() {
+    Talk leader = away();
+    time.advance(ATTEMPT);
+    assertThat(readNear(ANY)).isSameAs(leader);
+    serve(leader);
+    time.advance(ATTEMPT);
+
+    Talk scout = readNear(ANY);
+    assertThat(scout.address).isEqualTo("near");
+    assertThat(leader.received()).as("they do not wait for it").hasSize(3);
+    serve(scout.open());
+    readNear(ANY);
+    time.advance(ATTEMPT.dividedBy(2));
+    serve(scout);
+    time.advance(ATTEMPT);
+
+    assertThat(scout.received()).hasSize(2);
+    assertThat(outcomes).allMatch(read -> read.getNow(null) instanceof Outcome.Committed);
+    assertThat(leader.closedByClient).isTrue();
+  }
+
+  @Test
+  void aNearestNodeThatStaysSilentIsTriedEverMoreRarelyAndDelaysNoRead() {
+    Talk leader = away();
+    List<Integer> triedAt = new ArrayList<>();
+
+    for (int second = 1; second <= 120; second++) {
+      time.advance(ATTEMPT);
+      int talks = nodes.talks.size();
+      CompletableFuture<Outcome<String>> read = near.query("x", ANY);
+      serve(leader);
+      assertThat(read).isDone();
+      if (nodes.talks.size() > talks) {
+        triedAt.add(second);
+      }
+    }
+
+    assertThat(triedAt).containsExactly(2, 7, 16, 33, 66, 99);
+    assertThat(nodes.talks).filteredOn(talk -> !talk.closedByClient).containsExactly(leader);
+  }
+
+  @Test
+  void closingEndsTheReadsAndLinksOfBothConversations() {
+    away();
+    time.advance(ATTEMPT.multipliedBy(2));
+    CompletableFuture<Outcome<String>> read = near.query("x", ANY);
+    CompletableFuture<Outcome<String>> write = near.submit("x");
+
+    near.close();
+    time.settle();
+
+    assertThat(List.of(refusal(read), refusal(write))).allMatch(Refusal.Closed.class::isInstance);
+    assertThat(nodes.talks).hasSize(4).allMatch(talk -> talk.closedByClient);
+    assertThat(time.waiting()).isZero();
+  }
+
+  @Test
+  void anIndexThatIsNotReachedIsAskedForWithoutARestAndEndsWithTheLastWord() {
+    Talk leader = connected();
+    CompletableFuture<Outcome<String>> read = client.query("x", AT_LEAST_20);
+    assertThat(leader.lastRequest().timeoutNanos()).isEqualTo(ATTEMPT.toNanos() / 2);
+    long applied = 0;
+
+    while (true) {
+      ClientRequest asked = leader.lastRequest();
+      time.advance(Duration.ofNanos(asked.timeoutNanos()));
+      if (read.isDone()) {
+        break;
+      }
+      refuse(leader, new Refusal.NotYet(20, ++applied % 20), leader.address);
+      assertThat(leader.lastRequest().id()).isGreaterThan(asked.id());
+    }
+
+    assertThat(refusal(read)).isEqualTo(new Refusal.NotYet(20, applied % 20));
+    assertThat(time.elapsed()).isBetween(TIMEOUT, TIMEOUT.plusMillis(1));
+    assertThat(applied).isLessThan(30);
+    assertThat(nodes.talks).containsExactly(leader);
+  }
+
+  @Test
+  void anIndexOfAnotherFoundingEndsAtOnce() {
+    ReadMode foreign = new ReadMode.AtLeast(THERE, 20);
+    Refusal other = new Refusal.OtherFounding(THERE, HERE);
+
+    CompletableFuture<Outcome<String>> beforeThePin = client.query("x", foreign);
+    Talk talk = nodes.last().open();
+    talk.refuse(talk.lastRequest(), other);
+    CompletableFuture<Outcome<String>> behindIt = client.query("x", foreign);
+    time.settle();
+
+    assertThat(List.of(refusal(beforeThePin), refusal(behindIt))).containsOnly(other);
+    assertThat(talk.received()).hasSize(1);
+    assertThat(talk.closedByClient).isFalse();
+  }
+
+  @Test
+  void aLeaseInAGroupWithoutLeasesEndsAtOnce() {
+    Talk leader = connected();
+    CompletableFuture<Outcome<String>> read = client.query("x", ReadMode.lease());
+
+    leader.refuse(leader.lastRequest(), new Refusal.Invalid("leaseBound is 0"));
+    time.settle();
+
+    assertThat(refusal(read)).isEqualTo(new Refusal.Invalid("leaseBound is 0"));
+  }
+
+  @Test
+  void aBlankNearestNodeIsRefused() {
+    assertThatThrownBy(() -> builder().readFrom(" ").open())
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining("readFrom");
+  }
+}
