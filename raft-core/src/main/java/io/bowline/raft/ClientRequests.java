@@ -5,6 +5,7 @@ import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.runtime.Foreign;
@@ -97,7 +98,7 @@ final class ClientRequests<C, R> {
               proposal(command, EntryType.SESSION_COMMAND, command.session(), command.command()));
         }
       } else if (request instanceof ClientRequest.Query query) {
-        queries.add(new RemoteQuery(query.id(), query.query(), deadline(request)));
+        queries.add(new RemoteQuery(query.id(), query.query(), query.mode(), deadline(request)));
       } else if (request instanceof ClientRequest.OpenSession open) {
         proposals.add(proposal(open, EntryType.SESSION_OPEN, null, open.key().payload()));
       } else if (request instanceof ClientRequest.CloseSession close) {
@@ -186,8 +187,8 @@ final class ClientRequests<C, R> {
     private final long id;
     private final Payload query;
 
-    RemoteQuery(long id, Payload query, long deadlineNanos) {
-      super(query.length(), deadlineNanos, replies);
+    RemoteQuery(long id, Payload query, ReadMode mode, long deadlineNanos) {
+      super(mode, query.length(), deadlineNanos, replies);
       this.id = id;
       this.query = query;
     }

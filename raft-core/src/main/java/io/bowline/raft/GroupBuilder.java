@@ -15,6 +15,7 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -347,7 +348,7 @@ public final class GroupBuilder<C, R> {
       return node;
     } catch (RuntimeException | Error e) { // nothing that was opened is left behind
       if (node != null) {
-        CompletableFuture<?> unused = node.end();
+        CompletableFuture<?> unused = node.end(Duration.ZERO);
       }
       throw e;
     } finally {

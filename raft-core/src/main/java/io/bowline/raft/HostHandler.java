@@ -4,6 +4,7 @@ import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.NodeRuntime;
@@ -57,6 +58,14 @@ final class HostHandler implements TransportHandler {
     NodeRuntime runtime = runtime(link.group());
     if (runtime != null) {
       runtime.closed(link);
+    }
+  }
+
+  @Override
+  public void gone(GroupId group, NodeId peer, long connection) {
+    NodeRuntime runtime = runtime(group);
+    if (runtime != null) {
+      runtime.leadership().gone(peer, connection);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.bowline.raft;
 
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.Query;
 import java.util.concurrent.CompletableFuture;
@@ -11,8 +12,8 @@ final class LocalQuery<C, R> extends Query {
   private final C query;
   private final CompletableFuture<Outcome<R>> outcome = new CompletableFuture<>();
 
-  LocalQuery(RaftNode<C, R> node, C query, long deadlineNanos) {
-    super(0, deadlineNanos, null);
+  LocalQuery(RaftNode<C, R> node, C query, ReadMode mode, long deadlineNanos) {
+    super(mode, 0, deadlineNanos, null);
     this.node = node;
     this.query = query;
   }
@@ -25,7 +26,8 @@ final class LocalQuery<C, R> extends Query {
   protected Answer run(long lastApplied) {
     try {
       R answer = node.adapter().query(query);
-      return new Answer(() -> outcome.complete(new Outcome.Committed<>(node.founding(), lastApplied, answer)), 0);
+      return new Answer(
+          () -> outcome.complete(new Outcome.Committed<>(node.founding(), lastApplied, answer)), 0);
     } catch (Exception | Error e) {
       Refusal why = StateMachineAdapter.queryThrew(e);
       return new Answer(() -> refused(why), 0);

@@ -9,6 +9,7 @@ import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.TransferOutcome;
 import io.bowline.raft.runtime.MemberDesk;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.threads.StackRoom;
@@ -18,10 +19,11 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of a group's members, by its leader (Raft paper §6). One wish runs at a time; it goes on
- * until it is done, refused, or out of time. A wish whose outcome is {@link
+ * Changes of a group's members (Raft paper §6) and transfers, by its leader. One wish runs at a
+ * time; it goes on until it is done, refused, or out of time. A wish whose outcome is {@link
  * MembershipOutcome.Unknown} is asked again, of whoever leads, with {@link #at}: it goes on where
  * it was, and nothing is done twice. Immutable and safe from any thread; no method blocks. Each
  * future completes once, never exceptionally, on the callback executor.
@@ -222,7 +224,8 @@ public final class RaftAdmin {
    * Describes a member to the others; see {@link io.bowline.raft.model.Member}.
    *
    * @param id of the member
-   * @param priority higher is preferred when a leader hands over
+   * @param priority a leader yields to a voter with a higher one that has been well for ten
+   *     election timeouts
    * @param attributes in place of those that it has
    * @return what became of it
    */
@@ -284,6 +287,34 @@ public final class RaftAdmin {
         .fulfil(
             new MemberDesk.Request(all, readIndex, force, timeout.toNanos(), bytes, progress),
             told::complete);
+    return told;
+  }
+
+  /**
+   * Makes that voter the leader (thesis §3.10). It is brought to the end of the log and told to
+   * campaign; proposals wait meanwhile. It ends within an election timeout, whatever {@link
+   * #within} says: done, or given up, and then this node serves on.
+   *
+   * @param to a voter
+   * @return what became of it
+   */
+  public CompletableFuture<TransferOutcome> transfer(NodeId to) {
+    return transferTo(Objects.requireNonNull(to, "to"));
+  }
+
+  /**
+   * The same to the voter that is ready first; of several, to that of the highest priority.
+   *
+   * @return what became of it
+   */
+  public CompletableFuture<TransferOutcome> transfer() {
+    return transferTo(null);
+  }
+
+  private CompletableFuture<TransferOutcome> transferTo(@Nullable NodeId to) {
+    StackRoom.require();
+    CompletableFuture<TransferOutcome> told = new CompletableFuture<>();
+    runtime.leadership().transfer(to, told::complete);
     return told;
   }
 

@@ -174,7 +174,8 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Closes all groups at the same time, then the transport and the threads.
+   * Closes all groups at the same time, those that lead behind their hand-over, then the transport
+   * and the threads.
    *
    * @param patience how long to wait for all of them together
    * @return true if every group is closed as by {@link RaftNode#close(Duration)}; false if one was
@@ -193,7 +194,7 @@ public final class RaftHost implements AutoCloseable {
     }
     List<CompletableFuture<?>> ends = new ArrayList<>();
     for (RaftNode<?, ?> group : nodes) {
-      ends.add(group.end());
+      ends.add(group.end(patience));
     }
     boolean all =
         RaftNode.await(

@@ -1,19 +1,16 @@
 package io.bowline.raft;
 
-import java.util.Objects;
-
-import io.bowline.raft.model.FoundingId;
-
-import io.bowline.raft.model.ReadMode;
-
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.Reach;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
@@ -25,6 +22,7 @@ import io.bowline.raft.threads.StackRoom;
 import io.bowline.raft.transport.Greetings;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -128,8 +126,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Asks the state machine, by the mode given (thesis §6.4). Only the leader serves a linearizable
-   * read; it costs no log entry and no disk.
+   * Asks the state machine, by the mode given (thesis §6.4). It costs no log entry and no disk. The
+   * default mode and the lease need the leader; every member serves the others.
    *
    * @param query what is asked; handed to the state machine as it is
    * @param mode how fresh the answer must be
@@ -138,16 +136,37 @@ public final class RaftNode<C, R> implements AutoCloseable {
    *     to it should not block, see {@link RaftHost.Builder#callbackExecutor}
    */
   public CompletableFuture<Outcome<R>> read(C query, ReadMode mode) {
-    if (!(mode instanceof ReadMode.Linearizable)) {
-      throw new AssertionError("no rule for read mode " + mode);
-    }
+    Objects.requireNonNull(mode, "mode");
     StackRoom.require();
-    LocalQuery<C, R> read = new LocalQuery<>(this, query, deadline());
+    LocalQuery<C, R> read = new LocalQuery<>(this, query, mode, deadline());
     Refusal refusal = runtime.read(List.of(read), false);
     if (refusal != null) {
       read.refused(refusal);
     }
     return read.outcome();
+  }
+
+  /**
+   * Waits, on the leader, until an index is applied on the voters of the membership that is in
+   * force now. They say so with their answers to heartbeats: it ends up to two heartbeats later.
+   *
+   * @param index from an outcome; from 0
+   * @param reach on how many of them
+   * @return completes once and never exceptionally, as a read does: with that index; with {@link
+   *     Refusal.NotYet} shortly before {@link RaftConfig#proposalTimeout()} is over; with {@link
+   *     Refusal.NotLeader} if this node does not lead, or steps down
+   */
+  public CompletableFuture<Outcome<Long>> watch(long index, Reach reach) {
+    StackRoom.require();
+    LocalWatch watch = new LocalWatch(this, index, Objects.requireNonNull(reach), deadline());
+    Refusal refusal =
+        index < 0
+            ? new Refusal.Invalid("index=" + index + " is below 0: take it from an outcome")
+            : runtime.read(List.of(watch), false);
+    if (refusal != null) {
+      watch.refused(refusal);
+    }
+    return watch.outcome();
   }
 
   /**
@@ -167,7 +186,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Changes of the group's members; only the leader's does anything.
+   * Changes of the group's members and of its leader; only the leader's does anything.
    *
    * @return with a minute for each wish
    */
@@ -276,7 +295,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Ends in order; what is pending ends as unknown. Waits at most 10 s and logs what still keeps
+   * Ends in order, as {@link #close(Duration)} does. Waits at most 10 s and logs what still keeps
    * the node open then. Idempotent.
    */
   @Override
@@ -285,9 +304,11 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Ends in order; what is pending ends as unknown. Once the log is closed its directory is free
-   * and the group can be opened again. Only a write to the disk that does not come back keeps it,
-   * for then nobody knows what it still writes; a full disk does not.
+   * Ends in order. A leader first says that it does not serve, hands over (thesis §3.10) and
+   * answers what it has taken, for an election timeout and a quarter or half of the patience at
+   * most. What is pending then ends as unknown. Once the log is closed its directory is free and
+   * the group can be opened again. Only a write to the disk that does not come back keeps it, for
+   * then nobody knows what it still writes; a full disk does not.
    *
    * @param patience how long to wait
    * @return true if the log is closed, its directory is free, and the state machine has come back
@@ -295,7 +316,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    *     goes on in the background, and a call of the state machine may still be under way
    */
   public boolean close(Duration patience) {
-    boolean closed = await(end(), patience);
+    boolean closed = await(end(patience), patience);
     if (!closed) {
       warnUnclosed(patience);
     }
@@ -338,14 +359,15 @@ public final class RaftNode<C, R> implements AutoCloseable {
   public CompletableFuture<@Nullable Void> closeAsync() {
     CompletableFuture<@Nullable Void> told = new CompletableFuture<>();
     CompletableFuture<?> unused =
-        end().thenRun(() -> runtime.callbacks().execute(() -> told.complete(null)));
+        end(CLOSE_TIMEOUT).thenRun(() -> runtime.callbacks().execute(() -> told.complete(null)));
     return told;
   }
 
   /** Begins the end; completes on a stage of ours, so nothing of an embedder's is chained to it. */
-  CompletableFuture<@Nullable Void> end() {
+  CompletableFuture<@Nullable Void> end(Duration patience) {
     StackRoom.require();
-    CompletableFuture<@Nullable Void> closed = runtime.close();
+    CompletableFuture<@Nullable Void> closed =
+        runtime.close(TimeUnit.NANOSECONDS.convert(patience) / 2);
     return CompletableFuture.allOf(
         runtime.released().thenRun(() -> host.released(this)),
         closed.thenRun(() -> host.closed(this)));

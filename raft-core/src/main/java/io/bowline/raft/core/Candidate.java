@@ -23,6 +23,9 @@ final class Candidate implements Role {
   /** The leader has asked for this election: no pre-vote, and who hears that leader votes too. */
   private final boolean isSuccessor;
 
+  /** A question that was not answered is asked again after so long. */
+  private final long askAgainAfter;
+
   private long deadline;
   private boolean asksForVotes;
   private boolean ownVoteIsDurable;
@@ -31,18 +34,27 @@ final class Candidate implements Role {
   private long askAgainAt;
 
   Candidate(CoreState state) {
-    this(state, false);
+    this(state, false, false);
   }
 
   /** After a {@link Message.TimeoutNow} (thesis §3.10). */
   static Candidate successor(CoreState state) {
-    return new Candidate(state, true);
+    return new Candidate(state, true, false);
   }
 
-  private Candidate(CoreState state, boolean isSuccessor) {
+  /**
+   * After a hint that the leader is gone (protocol 30): who has not had the hint yet is asked again
+   * soon, and votes that split cost a part of a timeout only.
+   */
+  static Candidate inAHurry(CoreState state) {
+    return new Candidate(state, false, true);
+  }
+
+  private Candidate(CoreState state, boolean isSuccessor, boolean hurries) {
     this.state = state;
     this.isSuccessor = isSuccessor;
-    this.electionTimeout = state.drawElectionTimeout();
+    this.askAgainAfter = hurries ? state.config.turnNanos() : state.config.heartbeatNanos();
+    this.electionTimeout = state.drawElectionTimeout() / (hurries ? 4 : 1);
     this.deadline = state.now() + electionTimeout;
   }
 
@@ -95,7 +107,7 @@ final class Candidate implements Role {
   // ---- asking
 
   private void askAll() {
-    askAgainAt = state.now() + state.config.heartbeatNanos();
+    askAgainAt = state.now() + askAgainAfter;
     List<Member> members = state.members.effective().members();
     for (int i = 0; i < members.size(); i++) {
       Peer peer = members.get(i).peer();

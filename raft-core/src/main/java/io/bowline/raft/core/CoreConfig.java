@@ -39,4 +39,9 @@ public record CoreConfig(
   public boolean beatsRarely() {
     return heartbeatNanos > RARE_NANOS;
   }
+
+  /** Time enough for an election between living nodes: those in a hurry stand up so far apart. */
+  long turnNanos() {
+    return electionTimeoutNanos / 40;
+  }
 }

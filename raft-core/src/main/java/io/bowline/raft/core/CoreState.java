@@ -34,6 +34,8 @@ final class CoreState {
   final OwnDisk disk;
   final PeerStreams streams = new PeerStreams();
   final ReplicationNumbers replications = new ReplicationNumbers();
+  final Promise promise = new Promise(this);
+  final HandOver handOver = new HandOver(this);
   private final Peer self;
   private final RandomGenerator random;
 
@@ -100,6 +102,11 @@ final class CoreState {
     return config.electionTimeoutNanos() + random.nextLong(config.electionTimeoutNanos());
   }
 
+  /** From 0 to below the bound. */
+  long draw(long bound) {
+    return random.nextLong(Math.max(1, bound));
+  }
+
   // ---- term and vote
 
   long term() {
@@ -155,7 +162,7 @@ final class CoreState {
   private void tellCommittedUnless(MembershipAt before) {
     MembershipAt committed = members.committed();
     if (!committed.equals(before)) {
-      streams.keepOnly(peer -> !members.isRemoved(peer));
+      streams.keepOnly(peer -> !members.isRemoved(peer), members.effective());
       effects.add(new Effect.MembershipCommitted(committed.id().index(), committed.membership()));
     }
   }

@@ -11,6 +11,7 @@ import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.TransferOutcome;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +74,15 @@ public sealed interface Effect {
 
   /** Reads of these tickets may be served once {@code index} is applied. */
   record ReadsReady(long ticket, long index) implements Effect {}
+
+  /** The index of that {@link Input.Watch} is applied where it has to be. */
+  record Watched(long ticket) implements Effect {}
+
+  /** A hand-over begins, and why: proposals are to wait; null: it is over (protocol 28). */
+  record HandsOver(@Nullable String why) implements Effect {}
+
+  /** The end of an {@link Input.Transfer}, for its caller. */
+  record Transferred(long ticket, TransferOutcome outcome) implements Effect {}
 
   /** Tells the caller that the content of the ticket was certainly not done. */
   record Refuse(long ticket, Refusal refusal) implements Effect {}

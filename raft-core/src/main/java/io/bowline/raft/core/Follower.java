@@ -31,6 +31,14 @@ final class Follower implements Role {
   /** It has dropped entries for want of room. */
   private boolean owesAnAnswer;
 
+  /** After a hint that the leader is gone: from when it is not heard, and when this one asks. */
+  private long deafAt = NEVER;
+
+  private long hurriesAt = NEVER;
+
+  /** The highest index that the leader has confirmed to a read: it is committed. */
+  private long confirmed;
+
   Follower(CoreState state, @Nullable Peer leader) {
     this.state = state;
     this.leader = leader;
@@ -70,6 +78,9 @@ final class Follower implements Role {
 
   @Override
   public boolean hearsLeader() {
+    if (state.now() >= deafAt) {
+      return false;
+    }
     return leader != null && state.now() - leaderHeardAt < state.config.electionTimeoutNanos();
   }
 
@@ -79,6 +90,8 @@ final class Follower implements Role {
   void hear(Peer from) {
     leader = from;
     notAfter = NEVER;
+    deafAt = NEVER;
+    hurriesAt = NEVER;
     leaderHeardAt = state.now();
     waitsSince = state.now();
     state.tell(name(), leader());
@@ -104,6 +117,7 @@ final class Follower implements Role {
     long last = message.prev().index() + entries.count();
     state.current().verified(message.replication(), last);
     commitUpTo(message.commit());
+    commitUpTo(confirmed);
     state.sendWhenDurable(sender, reply(message, true, last, List.of()));
   }
 
@@ -217,7 +231,8 @@ final class Follower implements Role {
             beat.replication(),
             beat.round(),
             state.applied(),
-            !state.disk.hasRoom(), 0));
+            !state.disk.hasRoom(),
+            state.promise.give(beat.leaseNanos())));
     if (state.hasLostState()) {
       state.sendWhenBallotDurable(
           sender,
@@ -234,8 +249,23 @@ final class Follower implements Role {
     }
   }
 
+  /** protocol 33: a read that waits for that index need not wait for the next heartbeat, too. */
+  void confirmed(long index) {
+    confirmed = Math.max(confirmed, index);
+    commitUpTo(confirmed);
+  }
+
+  /** protocol 32. */
+  void release(Peer sender) {
+    state.promise.release();
+    state.sendWhenBallotDurable(sender, new Message.ReleaseReply(state.self(), state.term()));
+  }
+
   /** thesis §3.10: the leader goes, and nobody has to wait for a timeout. */
   Role timeoutNow() {
+    if (state.promise.binds()) {
+      return this;
+    }
     return state.members.selfVotes() && state.members.selfCampaigns() && mayCampaign()
         ? Candidate.successor(state)
         : this;
@@ -243,8 +273,39 @@ final class Follower implements Role {
 
   // ---- nobody speaks
 
+  /**
+   * protocol 30. All followers hear of it at about the same time: each stops hearing the leader
+   * before the first one asks, and they ask in turn. Without both guards a hint that errs at one
+   * node would cost the leader.
+   */
+  @Override
+  public void leaderGone(Input.LeaderGone hint) {
+    CoreConfig config = state.config;
+    if (config.preVote()
+        && config.checkQuorum()
+        && hint.leader().equals(leader())
+        && hint.term() == state.term()
+        && state
+            .current()
+            .takesHint(hint.connection(), state.now(), config.electionTimeoutNanos())) {
+      long wait = (config.turnNanos() + state.draw(config.turnNanos())) / 5;
+      deafAt = state.now() + wait / 2;
+      hurriesAt =
+          Math.max(state.now(), state.promise.until())
+              + wait
+              + state.members.rankBeside(hint.leader()) * config.turnNanos();
+    }
+  }
+
+  /** It is that one's turn. */
+  @Override
+  public void preVoted() {
+    hurriesAt = Math.max(hurriesAt, state.now() + 2 * state.config.turnNanos());
+  }
+
   /** It gave its vote: it waits a whole timeout for what comes of it (§5.2). */
   void voted() {
+    hurriesAt = NEVER;
     notAfter = NEVER;
     waitsSince = state.now();
     ballotWaits = !state.ballotIsDurable();
@@ -265,8 +326,15 @@ final class Follower implements Role {
     return state.members.selfCampaigns() && !ballotWaits ? deadline() : NEVER;
   }
 
-  /** §5.2; a node that is the only member has nobody to wait for. */
+  /** Not within a promise; those that end together begin no elections together. */
   private long deadline() {
+    long free = state.promise.until();
+    long jitter = electionTimeout - state.config.electionTimeoutNanos();
+    return Math.min(hurriesAt, patienceEnds() >= free ? patienceEnds() : free + jitter);
+  }
+
+  /** §5.2; a node that is the only member has nobody to wait for. */
+  private long patienceEnds() {
     return isAlone() && mayCampaign()
         ? waitsSince
         : Math.min(notAfter, waitsSince + electionTimeout);
@@ -276,6 +344,9 @@ final class Follower implements Role {
   public Role wake() {
     if (state.now() < wakeAtNanos()) {
       return this;
+    }
+    if (state.now() >= hurriesAt && mayCampaign()) {
+      return Candidate.inAHurry(state);
     }
     return mayCampaign() ? new Candidate(state) : new Follower(state, null);
   }

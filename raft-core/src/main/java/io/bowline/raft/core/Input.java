@@ -5,6 +5,7 @@ import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
 import java.util.List;
@@ -20,6 +21,21 @@ public sealed interface Input {
 
   /** Linearizable reads wait; one confirming round serves all that wait (thesis §6.4). */
   record Read(long ticket, int count) implements Input {}
+
+  /** The same, without a round as long as the leader has a lease (protocol 31). */
+  record LeaseRead(long ticket, int count) implements Input {}
+
+  /** Linearizable reads that this member answers, in whichever role (protocol 33). */
+  record MemberRead(long ticket, int count) implements Input {}
+
+  /** Somebody waits for so long until that index is applied on the voters. */
+  record Watch(long ticket, long index, Reach reach, long withinNanos) implements Input {}
+
+  /** The leader shall hand over to that member, or to the best one; ticket 0 wants no answer. */
+  record Transfer(long ticket, @Nullable NodeId to) implements Input {}
+
+  /** The transport's hint that the process of that term's leader is gone (protocol 30). */
+  record LeaderGone(NodeId leader, long term, long connection) implements Input {}
 
   /**
    * An operator changes the membership, of which that of {@code readIndex} was read.
@@ -46,7 +62,10 @@ public sealed interface Input {
   /** A member has proof that this directory was removed (identity 17). */
   record Removed() implements Input {}
 
-  /** The state machine is so far; told before a heartbeat is answered. */
+  /**
+   * The state machine is so far; told before a heartbeat is answered, and before watches are looked
+   * at.
+   */
   record Applied(long index) implements Input {}
 
   /** All of the writes 1 to {@code write} are durable, in whichever file (durability O1). */

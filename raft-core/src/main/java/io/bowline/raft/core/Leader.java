@@ -17,9 +17,13 @@ final class Leader implements Role {
   /** Send times are kept for so many rounds; an answer that is older tells nothing. */
   private static final int ROUNDS_KEPT = 256;
 
+  final Transfers transfers;
+  final Watches watches;
+
   private final CoreState state;
   private final Replicator replicator;
   private final ReadQueue reads;
+  private final Lease lease;
   private final MembershipChanges changes;
 
   private final long electedAt;
@@ -40,6 +44,9 @@ final class Leader implements Role {
     this.state = state;
     this.replicator = new Replicator(state);
     this.reads = new ReadQueue(state);
+    this.lease = new Lease(state);
+    this.transfers = new Transfers(state, replicator, lease);
+    this.watches = new Watches(state, replicator);
     this.electedAt = state.now();
     this.timePassedAt = state.now();
     this.timeAtElection = state.replicatedTime();
@@ -76,7 +83,8 @@ final class Leader implements Role {
   void propose(Input.Propose proposal) {
     long allowed = state.config.maxUncommittedBytes();
     long bytes = proposal.bytes() + (long) proposal.count() * Frame.HEADER_BYTES;
-    if (!state.members.selfVotes()) { // its log ends here, so that its successor has all of it
+    if (!state.members.selfVotes() || state.handOver.isUnderWay()) {
+      // its log ends here, so that its successor has all of it
       state.refuse(proposal.ticket(), new Refusal.NotLeader());
     } else if (!state.disk.hasRoom()) {
       state.refuse(
@@ -107,11 +115,15 @@ final class Leader implements Role {
   @Override
   public void met() {
     goOnChanging();
+    transfers.goOn();
   }
 
   private void goOnChanging() {
-    if (changes.goOn(replicatedTime())) {
+    if (!state.handOver.isUnderWay() && changes.goOn(replicatedTime())) {
       replicator.sendToAll();
+      if (!state.members.selfVotes()) {
+        lease.release(); // it is answered by the time that this entry is committed
+      }
     }
   }
 
@@ -139,9 +151,16 @@ final class Leader implements Role {
       replicator.answered(peer, reply);
       advanceCommit(); // before more is sent, so that it is told at once
       replicator.sendTo(peer);
+      transfers.goOn();
       return next();
     } else if (message instanceof Message.HeartbeatReply reply) {
       beatAnswered(peer, reply);
+    } else if (message instanceof Message.ReadIndex ask && answersReads()) {
+      reads.add(sender, ask);
+      beatForReads();
+    } else if (message instanceof Message.ReleaseReply) {
+      lease.released(sender);
+      transfers.goOn();
     } else if (message instanceof Message.SnapshotReply reply) {
       replicator.stored(peer, reply);
       replicator.sendTo(peer);
@@ -221,7 +240,7 @@ final class Leader implements Role {
     nextBeatAt = state.now() + state.config.heartbeatNanos();
     reads.roundBegins(round);
     replicator.resetSilent();
-    replicator.beat(round);
+    replicator.beat(round, lease.roundBegins(round));
     reads.confirmed(replicator.agreedRound()); // at once if there is no other voter
   }
 
@@ -230,6 +249,9 @@ final class Leader implements Role {
       long sentAt = roundSentAt[(int) (reply.round() % ROUNDS_KEPT)];
       peer.answeredRound(reply.round(), reply.replication(), sentAt, state.now());
       peer.says(reply.applied(), reply.full());
+      peer.window().roundTrip(sentAt, state.now(), state.config);
+      lease.promised(peer.peer(), reply, sentAt);
+      watches.look();
       reads.confirmed(replicator.agreedRound());
       beatForReads();
     }
@@ -244,6 +266,9 @@ final class Leader implements Role {
   private void timePassed() {
     timePassedAt = state.now();
     changes.timePassed();
+    watches.timePassed();
+    transfers.goOn();
+    transfers.timePassed(changes.rests());
   }
 
   /**
@@ -259,6 +284,19 @@ final class Leader implements Role {
     }
     reads.add(read);
     beatForReads();
+  }
+
+  boolean answersReads() {
+    return state.commitIndex() >= firstOwnIndex;
+  }
+
+  /** protocol 31; without a lease a round serves it, and brings one. */
+  void read(Input.LeaseRead read) {
+    if (answersReads() && lease.holds()) {
+      state.readsReady(read.ticket(), state.commitIndex());
+    } else {
+      read(new Input.Read(read.ticket(), read.count()));
+    }
   }
 
   private void beatForReads() {
@@ -310,6 +348,7 @@ final class Leader implements Role {
   @Override
   public void end() {
     reads.refuseAll();
+    watches.refuseAll();
     changes.end();
   }
 

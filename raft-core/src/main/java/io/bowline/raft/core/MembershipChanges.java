@@ -109,6 +109,11 @@ final class MembershipChanges {
 
   // ---- steps
 
+  /** Whether nobody waits for a change, and none is under way. */
+  boolean rests() {
+    return wish == null && !waitsForCommit();
+  }
+
   /** Whether the next commit may be news here. */
   boolean waitsForCommit() {
     return !state.members.isSettled() || state.members.isJoint() || !isReady();

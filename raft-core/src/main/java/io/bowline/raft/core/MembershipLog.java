@@ -5,9 +5,11 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotMeta;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -125,6 +127,33 @@ final class MembershipLog {
   /** The newest one that is known to be committed. */
   MembershipAt committed() {
     return known.get(0);
+  }
+
+  /** What the newest membership at or below that index allows a lease. */
+  long leaseBoundAt(long index) {
+    int at = known.size() - 1;
+    while (at >= 0 && known.get(at).id().index() > index) {
+      at--;
+    }
+    return at < 0 ? 0 : known.get(at).membership().settings().leaseBoundNanos();
+  }
+
+  /** What any of them allows. */
+  long longestLease() {
+    return known.stream()
+        .mapToLong(at -> at.membership().settings().leaseBoundNanos())
+        .max()
+        .orElse(0);
+  }
+
+  /** How many voters but that one come before this node: by priority, then by their order. */
+  int rankBeside(NodeId leader) {
+    return (int)
+        effective().members().stream()
+            .filter(member -> member.role().votes() && !member.id().equals(leader))
+            .sorted(Comparator.comparingInt(Member::priority).reversed())
+            .takeWhile(member -> !member.is(self))
+            .count();
   }
 
   /** Whether two majorities have to agree. */

@@ -118,7 +118,9 @@ final class MessageGuard {
     return message instanceof Message.AppendEntries
         || message instanceof Message.Heartbeat
         || message instanceof Message.SnapshotChunk
-        || message instanceof Message.TimeoutNow;
+        || message instanceof Message.TimeoutNow
+        || message instanceof Message.Release
+        || message instanceof Message.ReadIndexReply;
   }
 
   private static boolean isWellFormed(Message.AppendEntries append) {

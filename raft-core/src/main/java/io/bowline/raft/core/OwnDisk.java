@@ -109,6 +109,11 @@ final class OwnDisk {
     return hasRoom;
   }
 
+  /** Half an election timeout before it stalls or stays full: time to find a successor. */
+  boolean isFailing(long now) {
+    return stalls(now + patience / 2) || staysFull(now + patience / 2);
+  }
+
   /** There was no room for an election timeout. */
   boolean staysFull(long now) {
     return !hasRoom && now - fullSince >= patience;

@@ -1,5 +1,6 @@
 package io.bowline.raft.core;
 
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import java.util.LinkedHashMap;
@@ -15,15 +16,18 @@ import org.jspecify.annotations.Nullable;
 final class PeerStreams {
   private final Set<Peer> connected = new LinkedHashSet<>();
   private final Map<NodeId, Directory> met = new LinkedHashMap<>();
+  private final Set<NodeId> lost = new LinkedHashSet<>();
   private @Nullable Peer resetLast;
   private long resetAt;
 
   void met(NodeId id, @Nullable Directory directory) {
     if (directory == null) {
       met.remove(id);
+      lost.add(id);
 
     } else {
       met.put(id, directory);
+      lost.remove(id);
     }
   }
 
@@ -32,8 +36,14 @@ final class PeerStreams {
     return met.get(id);
   }
 
+  /** Whether the connection to that id has ended, and there is no new one. */
+  boolean isLost(NodeId id) {
+    return lost.contains(id);
+  }
+
   /** Who is no member any more is not looked after. */
-  void keepOnly(Predicate<Peer> members) {
+  void keepOnly(Predicate<Peer> members, Membership inForce) {
+    lost.removeIf(id -> inForce.members().stream().noneMatch(member -> member.id().equals(id)));
     connected.removeIf(members.negate());
   }
 

@@ -42,6 +42,7 @@ final class Progress {
   /** What is sent and not answered. */
   private final Backlog inflight = new Backlog();
 
+  private Window window = new Window();
   private long windowMovedAt;
 
   /** Grows with each window that is lost, until it matches something. */
@@ -77,11 +78,15 @@ final class Progress {
   private boolean isFull;
   private long sentBytes;
 
+  /** Since when it has been well at each look, on this connection (protocol 29). */
+  private long wellSince;
+
   Progress(Peer peer, int replication, long nextIndex, long now) {
     this.peer = peer;
     this.replication = replication;
     this.nextIndex = nextIndex;
     this.contact = now;
+    this.wellSince = now;
     this.answeredOrOpenedAt = now;
   }
 
@@ -92,6 +97,8 @@ final class Progress {
     answered = false;
     patience.begin();
     round = 0;
+    wellSince = now;
+    window = new Window();
     answeredOrOpenedAt = now;
     asked = 0;
     snapshot.interrupted();
@@ -132,6 +139,7 @@ final class Progress {
     }
     return state == State.REPLICATE
         ? nextIndex <= lastIndex
+            && inflight.bytes() < window.bytes()
             && inflight.size() < config.maxInflightMessages()
             && inflight.bytes() < config.maxInflightBytes()
         : inflight.isEmpty();
@@ -139,7 +147,12 @@ final class Progress {
 
   /** How many bytes the next message may have. */
   long room(CoreConfig config) {
-    return Math.min(config.maxBatchBytes(), config.maxInflightBytes() - inflight.bytes());
+    long allowed = Math.min(config.maxInflightBytes(), window.bytes());
+    return Math.min(config.maxBatchBytes(), allowed - inflight.bytes());
+  }
+
+  Window window() {
+    return window;
   }
 
   long inflightBytes() {
@@ -216,6 +229,12 @@ final class Progress {
     return !inflight.isEmpty() && patience.isOver(now - windowMovedAt, firstPatience);
   }
 
+  /** It is asked whether the window has arrived, and has twice the time for that. */
+  void windowDoubted(long now) {
+    patience.lost();
+    windowMovedAt = now;
+  }
+
   void windowLost() {
     patience.lost();
     fallBack();
@@ -286,6 +305,21 @@ final class Progress {
   void says(long appliedIndex, boolean full) {
     applied = appliedIndex;
     isFull = full;
+  }
+
+  long applied() {
+    return applied;
+  }
+
+  /** Whether it would campaign: it has room, and a state. */
+  boolean canLead(long now) {
+    return !isFull && !needsSnapshot(now);
+  }
+
+  /** For how long it has been well, if it is so now. */
+  long wellFor(boolean isWell, long now) {
+    wellSince = isWell ? wellSince : now;
+    return now - wellSince;
   }
 
   /** Whether it was there less than so long ago. */

@@ -2,7 +2,9 @@ package io.bowline.raft.core;
 
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Peer;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Majorities, and in a joint configuration both of them (§5.2, §6). Arrays are by the position of a
@@ -53,6 +55,17 @@ final class Quorum {
       }
     }
     return majority == 0 ? Long.MAX_VALUE : best;
+  }
+
+  /** Whether those of which that is true are a quorum. */
+  static boolean isReached(Membership membership, Predicate<Peer> counts) {
+    List<Member> members = membership.members();
+    byte[] votes = new byte[members.size()];
+    for (int i = 0; i < votes.length; i++) {
+      Peer peer = members.get(i).peer();
+      votes[i] = peer != null && counts.test(peer) ? YES : NO;
+    }
+    return vote(members, votes) == Verdict.WON;
   }
 
   /** How the votes stand: won with both majorities, lost as soon as one is out of reach. */

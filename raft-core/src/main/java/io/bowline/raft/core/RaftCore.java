@@ -3,12 +3,9 @@ package io.bowline.raft.core;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.MembershipOutcome.Reason;
-import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotMeta;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -24,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 public final class RaftCore {
   private final CoreState state;
   private final MessageGuard guard;
+  private final Requests requests;
+  private final Questions questions;
   private Role role;
   private boolean started;
 
@@ -51,6 +50,8 @@ public final class RaftCore {
       RandomGenerator random) {
     this.state = new CoreState(config, ballot, log, founding, snapshot, random);
     this.guard = new MessageGuard(state);
+    this.requests = new Requests(state);
+    this.questions = new Questions(state);
     this.role = new Follower(state, null);
   }
 
@@ -63,6 +64,7 @@ public final class RaftCore {
     state.begin(nowNanos, effects);
     if (!started) {
       started = true;
+      state.promise.afterStart();
       role = new Follower(state, null); // its patience begins now
     }
     if (input instanceof Input.Receive in) {
@@ -77,9 +79,13 @@ public final class RaftCore {
         become(role.durable());
       }
     } else if (input instanceof Input.Propose in) {
-      propose(in);
+      requests.propose(in, role);
     } else if (input instanceof Input.Read in) {
-      read(in);
+      requests.read(in, role);
+    } else if (input instanceof Input.LeaseRead in) {
+      requests.read(in, role);
+    } else if (input instanceof Input.MemberRead in) {
+      questions.add(in);
     } else if (input instanceof Input.Applied in) {
       state.applied(in.index());
     } else if (input instanceof Input.Wake) {
@@ -90,14 +96,17 @@ public final class RaftCore {
     } else {
       seldom(input);
     }
+    state.handOver.look(role);
     state.saveBallot();
     if (!state.disk.hasFailed()) {
-      state.wakeAt(role.wakeAtNanos());
+      questions.goOn(role);
+      long others = Math.min(state.handOver.wakeAtNanos(), questions.wakeAtNanos(role));
+      state.wakeAt(Math.min(role.wakeAtNanos(), others));
     }
     return state.disk.durableIndex();
   }
 
-  /** Snapshots, connections, the disk's troubles and the membership. */
+  /** Snapshots, connections, the disk's troubles, the membership and the leadership. */
   private void seldom(Input input) {
     if (input instanceof Input.Compacted in) {
       state.log.terms().forgetTo(in.index());
@@ -126,7 +135,13 @@ public final class RaftCore {
       state.disk.fail(); // no promise, no vote, no commit from now on (durability D-e)
       become(new Follower(state, null));
     } else if (input instanceof Input.ChangeMembers in) {
-      change(in);
+      requests.change(in, role);
+    } else if (input instanceof Input.Transfer in) {
+      requests.transfer(in, role);
+    } else if (input instanceof Input.Watch in) {
+      requests.watch(in, role);
+    } else if (input instanceof Input.LeaderGone in) {
+      role.leaderGone(in);
     } else if (input instanceof Input.CancelChange) {
       role.cancelChange();
     } else if (input instanceof Input.Met in) {
@@ -165,6 +180,11 @@ public final class RaftCore {
     if (isOfRemoved(message, sender) || guard.refuses(message, sender)) {
       return;
     }
+    boolean asks = message instanceof Message.PreVote || message instanceof Message.RequestVote;
+    if (asks
+        && state.promise.binds()) { // whatever its flag or this node's settings say (protocol 31)
+      return;
+    }
     if (message instanceof Message.PreVote ask) { // asks about a term, claims none
       answerPreVote(ask, sender);
       return;
@@ -194,17 +214,22 @@ public final class RaftCore {
       answerVote(ask, sender);
     } else if (message instanceof Message.TimeoutNow) {
       become(follow(sender).timeoutNow());
+    } else if (message instanceof Message.Release) {
+      follow(sender).release(sender);
+    } else if (message instanceof Message.ReadIndexReply reply) {
+      follow(sender).confirmed(reply.index());
+      questions.answered(reply);
     } else {
       become(role.receive(message, sender));
     }
   }
 
   /**
-   * identity 14; but the last word of a leader that has removed itself may come behind the proof.
+   * identity 14; but the last words of a leader that has removed itself may come behind the proof.
    */
   private boolean isOfRemoved(Message message, Peer sender) {
     return state.members.isRemoved(sender)
-        && !(message instanceof Message.TimeoutNow
+        && !((message instanceof Message.TimeoutNow || message instanceof Message.Release)
             && message.term() == state.term()
             && sender.equals(state.current().leader()));
   }
@@ -238,6 +263,9 @@ public final class RaftCore {
     boolean granted = ask.term() > state.term() && ask.last().atLeastAsUpToDateAs(state.log.last());
     long term = granted ? ask.term() : state.term();
     state.sendWhenBallotDurable(sender, new Message.PreVoteReply(state.self(), term, granted));
+    if (granted) {
+      role.preVoted();
+    }
   }
 
   /**
@@ -288,37 +316,6 @@ public final class RaftCore {
           sender, new Message.HeartbeatReply(self, term, beat.replication(), beat.round()));
     } else if (message instanceof Message.RequestVote) {
       state.sendWhenBallotDurable(sender, new Message.VoteReply(self, term, false));
-    }
-  }
-
-  // ---- clients
-
-  private void propose(Input.Propose proposal) {
-    if (role instanceof Leader leader) {
-      leader.propose(proposal);
-    } else {
-      state.refuse(proposal.ticket(), new Refusal.NotLeader());
-    }
-  }
-
-  private void change(Input.ChangeMembers change) {
-    if (role instanceof Leader leader) {
-      leader.change(change);
-    } else {
-      NodeId other = role.leader();
-      String message =
-          state.self() + " does not lead" + (other == null ? "" : ", '" + other + "' does");
-      state.ask(
-          new Effect.MembersAnswered(
-              change.ticket(), new Refused(Reason.NOT_LEADER, message, other)));
-    }
-  }
-
-  private void read(Input.Read read) {
-    if (role instanceof Leader leader) {
-      leader.read(read);
-    } else {
-      state.refuse(read.ticket(), new Refusal.NotLeader());
     }
   }
 

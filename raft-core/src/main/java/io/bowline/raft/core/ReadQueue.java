@@ -1,7 +1,11 @@
 package io.bowline.raft.core;
 
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /**
  * Reads that wait for a heartbeat round which began after they came (thesis §6.4).
@@ -12,9 +16,20 @@ import java.util.ArrayDeque;
 final class ReadQueue {
   private record Waiting(long ticket, int count, long round, long index) {}
 
+  /** A member that answers the reads itself (protocol 33). */
+  private record Asker(Peer member, long question) {}
+
+  /** More questions than that are dropped: their members ask again. */
+  private static final int MOST_ASKERS = 1024;
+
   private final CoreState state;
   private final ArrayDeque<Waiting> asked = new ArrayDeque<>();
   private final ArrayDeque<Input.Read> unasked = new ArrayDeque<>();
+
+  /** Their tickets are made here, and are below 0. */
+  private final Map<Long, Asker> askers = new LinkedHashMap<>();
+
+  private long lastAsker;
   private int count;
   private long newestRound;
 
@@ -30,6 +45,24 @@ final class ReadQueue {
     }
     count += read.count();
     unasked.add(read);
+  }
+
+  void add(Peer member, Message.ReadIndex ask) {
+    if (askers.size() < MOST_ASKERS) {
+      askers.put(--lastAsker, new Asker(member, ask.question()));
+      unasked.add(new Input.Read(lastAsker, 0));
+    }
+  }
+
+  private void ready(long ticket, long index) {
+    Asker asker = ticket < 0 ? askers.remove(ticket) : null;
+    if (asker == null) {
+      state.readsReady(ticket, index);
+    } else {
+      state.sendWhenBallotDurable(
+          asker.member(),
+          new Message.ReadIndexReply(state.self(), state.term(), asker.question(), index));
+    }
   }
 
   /** Whether somebody waits and no round is under way that would serve the next ones, too. */
@@ -51,7 +84,7 @@ final class ReadQueue {
     for (Waiting next = asked.peek(); next != null && next.round() <= round; next = asked.peek()) {
       asked.remove();
       count -= next.count();
-      state.readsReady(next.ticket(), next.index());
+      ready(next.ticket(), next.index());
     }
   }
 
@@ -60,11 +93,14 @@ final class ReadQueue {
     confirmed(newestRound);
     for (Input.Read read = unasked.poll(); read != null; read = unasked.poll()) {
       count -= read.count();
-      state.readsReady(read.ticket(), state.commitIndex());
+      ready(read.ticket(), state.commitIndex());
     }
   }
 
+  /** Members are told nothing: they ask whoever leads next. */
   void refuseAll() {
+    asked.removeIf(read -> askers.containsKey(read.ticket()));
+    unasked.removeIf(read -> askers.containsKey(read.ticket()));
     asked.forEach(read -> state.refuse(read.ticket(), new Refusal.NotLeader()));
     unasked.forEach(read -> state.refuse(read.ticket(), new Refusal.NotLeader()));
     asked.clear();

@@ -9,6 +9,7 @@ import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.TermRun;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +68,11 @@ final class Replicator {
     return null;
   }
 
+  /** By the position in the membership in force now; null where this node itself stands. */
+  List<@Nullable Progress> bySlot() {
+    return Arrays.asList(slots);
+  }
+
   // ---- out
 
   /**
@@ -87,16 +93,18 @@ final class Replicator {
   }
 
   /**
-   * One round to all (thesis §6.2, §6.4); each is told what it may commit: only what it matched.
+   * One round to all (thesis §6.2, §6.4); each is told what it may commit: only what it matched. A
+   * promise is asked of who has the membership in force: a start would keep less by an older one.
    */
-  void beat(long round) {
+  void beat(long round, long leaseNanos) {
     for (Progress peer : slots) {
       if (peer != null) {
         long commit = Math.min(state.commitIndex(), peer.matchIndex());
+        long asked = peer.matchIndex() >= state.members.effectiveIndex() ? leaseNanos : 0;
         state.sendWhenBallotDurable(
             peer.peer(),
             new Message.Heartbeat(
-                state.self(), state.term(), peer.replication(), round, commit, 0));
+                state.self(), state.term(), peer.replication(), round, commit, asked));
       }
     }
   }
@@ -143,15 +151,7 @@ final class Replicator {
     EntryId prev = state.log.idAt(first - 1);
     if (peer.state() == Progress.State.PROBE_WITHOUT_ENTRIES || first > state.log.lastIndex()) {
       peer.sentProbe(state.now());
-      Message probe =
-          new Message.AppendEntries(
-              state.self(),
-              state.term(),
-              peer.replication(),
-              prev,
-              EntryBatch.EMPTY,
-              state.commitIndex());
-      state.sendWhenBallotDurable(peer.peer(), probe);
+      sendEmpty(peer, prev);
     } else {
       peer.ask();
       state.ask(
@@ -164,6 +164,18 @@ final class Replicator {
               peer.room(state.config),
               state.commitIndex()));
     }
+  }
+
+  private void sendEmpty(Progress peer, EntryId prev) {
+    Message probe =
+        new Message.AppendEntries(
+            state.self(),
+            state.term(),
+            peer.replication(),
+            prev,
+            EntryBatch.EMPTY,
+            state.commitIndex());
+    state.sendWhenBallotDurable(peer.peer(), probe);
   }
 
   void sent(Progress peer, Input.Sent sent) {
@@ -199,7 +211,14 @@ final class Replicator {
       return;
     }
     if (reply.matched()) {
+      long inflight = peer.inflightBytes();
       peer.matched(reply.matchIndex(), state.now());
+      peer.window()
+          .answered(
+              inflight,
+              inflight - peer.inflightBytes(),
+              state.now() - peer.contact(),
+              state.config);
     } else if (peer.isRefused(reply.matchIndex())) {
       probeBelow(peer, reply.runs());
     }
@@ -222,11 +241,25 @@ final class Replicator {
   void alive(Progress peer) {
     long patience = PATIENCE_IN_HEARTBEATS * state.config.heartbeatNanos();
     if (peer.isStalled(state.now(), patience)) {
-      peer.windowLost();
+      stalled(peer);
     }
     peer.snapshot().alive(state.now(), patience);
     peer.aims(state.log.lastIndex(), state.now());
     sendTo(peer);
+  }
+
+  /**
+   * protocol 7: a peer that is only slow has the window on its way, and would be slower still if it
+   * got all of that again. It refuses what follows the window if some of it was lost.
+   */
+  private void stalled(Progress peer) {
+    long last = peer.nextIndex() - 1;
+    if (peer.state() == Progress.State.REPLICATE && last >= state.log.terms().before().index()) {
+      peer.windowDoubted(state.now());
+      sendEmpty(peer, state.log.idAt(last));
+    } else {
+      peer.windowLost();
+    }
   }
 
   // ---- what a change of the membership asks

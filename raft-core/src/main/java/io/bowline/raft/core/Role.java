@@ -56,6 +56,11 @@ sealed interface Role permits Follower, Candidate, Leader {
 
   default void cancelChange() {}
 
+  default void leaderGone(Input.LeaderGone hint) {}
+
+  /** It has told another node that it would vote for it. */
+  default void preVoted() {}
+
   default void sent(Input.Sent sent) {}
 
   default void partSent(Input.PartSent part) {}

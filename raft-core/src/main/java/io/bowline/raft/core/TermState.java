@@ -18,6 +18,11 @@ final class TermState {
 
   private long verified;
 
+  /** The last hint that the leader is gone which has counted. */
+  private long hintedAt = Long.MIN_VALUE;
+
+  private long hintedConnection;
+
   private TermState(long number, @Nullable Peer votedFor, boolean saved) {
     this.number = number;
     this.votedFor = votedFor;
@@ -76,6 +81,16 @@ final class TermState {
   void leads(Peer peer) {
     Invariant.ONE_LEADER_PER_TERM.require(leader == null || leader.equals(peer), number, number);
     leader = peer;
+  }
+
+  /** protocol 30: one hint counts in so long, and none of an older connection than one that has. */
+  boolean takesHint(long connection, long now, long pause) {
+    if (connection <= hintedConnection || hintedAt > now - pause) {
+      return false;
+    }
+    hintedAt = now;
+    hintedConnection = connection;
+    return true;
   }
 
   // ---- what the leader was seen to agree with; a node that campaigned in vain follows it again

@@ -25,11 +25,14 @@ final class MessageCheck {
     } else if (message instanceof Message.Heartbeat beat) {
       return ofReplication(beat.replication(), beat.round(), beat.commit(), beat.leaseNanos());
     } else if (message instanceof Message.HeartbeatReply reply) {
-      return ofReplication(reply.replication(), reply.round(), reply.applied(), reply.promisedNanos());
+      return ofReplication(
+          reply.replication(), reply.round(), reply.applied(), reply.promisedNanos());
     } else if (message instanceof Message.ReadIndex ask) {
       return numbers(ask.question());
     } else if (message instanceof Message.ReadIndexReply reply) {
-      return numbers(reply.question(), reply.index());
+      return reply.index() == 0
+          ? "no leader reads at index 0"
+          : numbers(reply.question(), reply.index());
     } else if (message instanceof Message.SnapshotReply reply) {
       return ofReplication(reply.replication(), reply.offset());
     } else if (message instanceof Message.StateLostReply reply) {

@@ -1,5 +1,7 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.core.Input;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 final class Calls {
   private final PendingProposals pending;
   private final PendingReads reads;
+  private final MemberReads memberReads;
+  private final HeldProposals held;
+  private final Consumer<Runnable> raftStage;
   private final ApplyPipeline apply;
   private final Admission admission;
   private final Outcomes outcomes;
@@ -27,20 +32,19 @@ final class Calls {
 
   Calls(
       NodeEnvironment environment,
-      PendingProposals pending,
-      PendingReads reads,
+      SharedParts shared,
       ApplyPipeline apply,
-      Admission admission,
-      Outcomes outcomes,
-      NodeMetrics metrics,
       Consumer<Runnable> raftStage) {
     this.environment = environment;
-    this.pending = pending;
-    this.reads = reads;
+    this.pending = shared.pending;
+    this.reads = shared.reads;
+    this.memberReads = shared.memberReads;
+    this.held = shared.held;
+    this.raftStage = raftStage;
     this.apply = apply;
-    this.admission = admission;
-    this.outcomes = outcomes;
-    this.metrics = metrics;
+    this.admission = shared.admission;
+    this.outcomes = shared.outcomes;
+    this.metrics = shared.metrics;
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
     this.sweep = new Alarm(environment, raftStage, this::sweep);
   }
@@ -57,8 +61,19 @@ final class Calls {
 
   /** Those of this turn that are not out of time, under a ticket; null if there are none. */
   Brought.@Nullable Proposed proposed(long now) {
+    if (held.isInUse()) {
+      passHeld();
+    }
     proposals.removeIf(proposal -> isLate(proposal, now));
     return proposals.isEmpty() ? null : new Brought.Proposed(++lastTicket, proposals);
+  }
+
+  private void passHeld() {
+    proposals.forEach(proposal -> sweep.by(proposal.deadlineNanos));
+    held.pass(proposals);
+    if (held.isInUse() && !held.holds()) {
+      raftStage.accept(() -> {}); // a turn for the rest
+    }
   }
 
   private boolean isLate(Proposal proposal, long now) {
@@ -94,15 +109,46 @@ final class Calls {
 
   // ---- reads
 
-  /** How many reads came in this turn. */
-  int readsOfTurn() {
-    return queries.size();
+  boolean hasReads() {
+    return !queries.isEmpty() || memberReads.wantsQuestion();
   }
 
-  /** The ticket under which they are about to wait for a round. */
-  long awaitRound() {
-    reads.add(++lastTicket, new ArrayList<>(queries));
+  /** Those of this turn go to the core: all of one mode are one input. */
+  void askReads(long now, Consumer<Input> core) {
+    List<Query> byRound = new ArrayList<>(queries.size());
+    List<Query> byLease = new ArrayList<>(0);
+    for (Query query : queries) {
+      if (query instanceof Watch watch) {
+        long within = watch.deadlineNanos - now;
+        core.accept(new Input.Watch(ticket(List.of(watch)), watch.index, watch.reach, within));
+      } else if (query.mode instanceof ReadMode.Linearizable) {
+        byRound.add(query);
+      } else if (query.mode instanceof ReadMode.Lease) {
+        byLease.add(query);
+      } else {
+        memberReads.add(query, now);
+      }
+    }
+    if (!byLease.isEmpty()) {
+      core.accept(new Input.LeaseRead(ticket(byLease), byLease.size()));
+    }
+    if (!byRound.isEmpty()) {
+      core.accept(new Input.Read(ticket(byRound), byRound.size()));
+    }
+    if (memberReads.wantsQuestion()) {
+      core.accept(memberReads.question(++lastTicket, now));
+    }
+  }
+
+  /** Under which they are about to wait for the core. */
+  private long ticket(List<Query> asking) {
+    reads.add(++lastTicket, asking);
     return lastTicket;
+  }
+
+  /** At the end of a turn: the log can be applied up to there. */
+  void applicable(long index) {
+    memberReads.applicable(index, apply);
   }
 
   /** They have been asked for, and end at their deadline if no answer does it. */
@@ -127,6 +173,8 @@ final class Calls {
     long now = environment.nanoTime();
     long next = pending.expire(now, outcomes);
     next = Math.min(next, reads.expire(now, apply.lastApplied(), outcomes));
+    next = Math.min(next, memberReads.expire(now, apply.lastApplied()));
+    next = Math.min(next, held.expire(proposal -> isLate(proposal, now)));
     sweep.by(next);
   }
 
@@ -142,7 +190,10 @@ final class Calls {
     pending.abandon(unknown, outcomes);
     refuse(proposals, because); // those of them that have an index are unknown already
     proposals.clear();
+    refuse(held.takeAll(), because);
+    held.hold(false);
     reads.refuseAll(because, outcomes);
+    memberReads.refuseAll(because);
     refuseReads(because);
     outcomes.deliver(callbacks);
   }

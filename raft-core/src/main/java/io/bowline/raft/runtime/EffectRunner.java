@@ -22,6 +22,8 @@ final class EffectRunner {
   private final LogProgress progress;
   private final PendingProposals pending;
   private final PendingReads reads;
+  private final MemberReads memberReads;
+  private final HeldProposals held;
   private final Outcomes outcomes;
   private final Alarm wake;
   private final LoopListener listener;
@@ -44,6 +46,8 @@ final class EffectRunner {
     this.progress = new LogProgress(writer, apply, tail, shared.metrics);
     this.pending = shared.pending;
     this.reads = shared.reads;
+    this.memberReads = shared.memberReads;
+    this.held = shared.held;
     this.outcomes = shared.outcomes;
     this.wake = wake;
     this.listener = listener;
@@ -88,8 +92,11 @@ final class EffectRunner {
     } else if (effect instanceof Effect.WakeAt at) {
       wake.by(at.deadlineNanos());
     } else if (effect instanceof Effect.ReadsReady ready) {
-      apply.read(new WaitingReads.Ready(reads.confirm(ready.ticket()), ready.index()));
+      if (!memberReads.confirmed(ready.ticket(), ready.index())) {
+        apply.read(new WaitingReads.Ready(reads.confirm(ready.ticket()), ready.index()));
+      }
     } else if (effect instanceof Effect.Refuse refuse) {
+      memberReads.refused(refuse.ticket());
       reads.refuse(refuse.ticket(), refuse.refusal(), outcomes);
     } else if (effect instanceof Effect.SaveBallot save) {
       outbox.term(save.term());
@@ -120,6 +127,13 @@ final class EffectRunner {
       listener.membersAnswered(answer);
     } else if (effect instanceof Effect.MembershipCommitted committed) {
       listener.membershipCommitted(committed);
+    } else if (effect instanceof Effect.Watched watched) {
+      reads.take(watched.ticket()).forEach(watch -> outcomes.answer(watch, apply.lastApplied()));
+    } else if (effect instanceof Effect.HandsOver handOver) {
+      held.hold(handOver.why() != null);
+      listener.handsOver(handOver.why());
+    } else if (effect instanceof Effect.Transferred answer) {
+      listener.transferred(answer);
     } else if (effect instanceof Effect.CatchingUp news) {
       listener.catchingUp(news);
     } else if (effect instanceof Effect.LookFor sought) {

@@ -20,6 +20,11 @@ interface LoopListener {
 
   void catchingUp(Effect.CatchingUp news);
 
+  /** A hand-over begins, and why; null if it is over. */
+  void handsOver(@Nullable String why);
+
+  void transferred(Effect.Transferred answer);
+
   /** These are to be dialled beside the members. */
   void lookFor(List<Sought> nodes);
 

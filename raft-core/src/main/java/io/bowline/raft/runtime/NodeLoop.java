@@ -46,16 +46,7 @@ final class NodeLoop extends Actor {
     this.mailbox = shared.mailbox;
     this.listener = listener;
     this.before = before;
-    this.calls =
-        new Calls(
-            environment,
-            shared.pending,
-            shared.reads,
-            apply,
-            shared.admission,
-            shared.outcomes,
-            shared.metrics,
-            task -> task(task));
+    this.calls = new Calls(environment, shared, apply, task -> task(task));
   }
 
   /** Raft stage, once: from now on this core is stepped. */
@@ -95,7 +86,9 @@ final class NodeLoop extends Actor {
     propose();
     read();
     if (core != null && stoppedBecause == null) {
-      listener.turned(now, core.turned(now));
+      long applicable = core.turned(now);
+      calls.applicable(applicable);
+      listener.turned(now, applicable);
     }
     calls.deliver();
   }
@@ -134,7 +127,10 @@ final class NodeLoop extends Actor {
       if (message instanceof Message.SnapshotChunk chunk) {
         brought = new Brought.Chunk(chunk);
       }
-      if (message instanceof Message.Heartbeat) {
+      if (message instanceof Message.Heartbeat beat) {
+        if (beat.leaseNanos() > 0) { // it may have been sent since this turn began (protocol 31)
+          now = environment.nanoTime();
+        }
         stepped.tellApplied(now);
       }
       step(new Input.Receive(message, received.sender()), brought);
@@ -171,16 +167,23 @@ final class NodeLoop extends Actor {
   }
 
   private void read() {
-    int count = calls.readsOfTurn();
-    if (count > 0) {
+    if (calls.hasReads()) {
       Refusal refusal = refusal();
       if (refusal == null) {
-        step(new Input.Read(calls.awaitRound(), count), Brought.NOTHING);
+        now = environment.nanoTime(); // a lease and an age are judged by a time after the read came
+        calls.askReads(now, this::ask);
         calls.readsWait();
       } else {
         calls.refuseReads(refusal);
       }
     }
+  }
+
+  private void ask(Input input) {
+    if (input instanceof Input.Watch && core != null) {
+      core.tellApplied(now);
+    }
+    step(input, Brought.NOTHING);
   }
 
   /** Why nothing is stepped: before the founding, and when the last step is over; or null. */
@@ -195,6 +198,9 @@ final class NodeLoop extends Actor {
 
   /** Raft stage: the time has come for which the core asked. */
   void passTime() {
+    if (core != null && stoppedBecause == null) {
+      core.tellApplied(now);
+    }
     step(new Input.Wake(), Brought.NOTHING);
   }
 

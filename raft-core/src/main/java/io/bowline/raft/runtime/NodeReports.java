@@ -79,6 +79,18 @@ final class NodeReports {
     events.roleChanged(change.role(), change.term(), change.leader());
   }
 
+  /** Raft stage. */
+  void handsOver(String why) {
+    LOG.info(
+        "node " + self + " hands over the leadership of group " + group + ": " + why,
+        "group",
+        group,
+        "node",
+        self,
+        "term",
+        view.term());
+  }
+
   /** Raft stage: the leader may have moved, or be named only now. */
   void leaderIsAt(@Nullable String address) {
     LeaderView before = view;

@@ -1,7 +1,6 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.CoreStatus;
-import io.bowline.raft.core.Input;
 import io.bowline.raft.core.RaftCore;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.founding.Founder;
@@ -20,7 +19,6 @@ import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.NodeEvents.LeaderView;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
@@ -54,9 +52,12 @@ public final class NodeRuntime {
 
   private final GreetingStage greeting;
   private final MemberDesk members;
+  private final LeaderDesk leadership;
+  final Farewell farewell;
   private final Retirement retirement;
   private final DirectoryState own;
   private final GreetingStageListener founding;
+
   /** Null until the founding is complete. Kept, for it is a hash, and every call asks for it. */
   private volatile @Nullable FoundingId foundingId;
 
@@ -76,6 +77,8 @@ public final class NodeRuntime {
     this.stages = new NodeStages(this, setup, shared);
     this.loop = stages.loop;
     this.members = new MemberDesk(loop, world);
+    this.leadership = new LeaderDesk(loop, shared.reports, world);
+    this.farewell = new Farewell(stages, shared, setup, this::closeNow);
     this.retirement = new Retirement(stages, shared, world, setup.core().electionTimeoutNanos());
     this.end = new NodeEnd(shared.metrics::close);
     this.entrance = new Entrance(shared.mailbox, loop, shared.reports, this::closed);
@@ -103,6 +106,11 @@ public final class NodeRuntime {
   /** Where operators' wishes about the members wait. */
   public MemberDesk members() {
     return members;
+  }
+
+  /** Where transfers wait, and hints about the leader go. */
+  public LeaderDesk leadership() {
+    return leadership;
   }
 
   /** Where clients hear of the members. */
@@ -172,6 +180,7 @@ public final class NodeRuntime {
 
     setup.events().membershipChanged(membership());
     foundingId = storage.identity().founding().id();
+    shared.memberReads.founded(Objects.requireNonNull(foundingId));
     stages.apply.begin(record);
     stages.runner.begins(core.status().commitIndex());
     MembershipAt settled = core.status().committed();
@@ -179,27 +188,6 @@ public final class NodeRuntime {
     PeerFigures figures = new PeerFigures(shared.metrics);
     loop.task(() -> loop.begin(new RunningCore(core, stages.runner, figures, this::lastApplied)));
     loop.post(GreetingStageListener.toCore(self, own));
-  }
-
-  /** A snapshot was taken: the log is needed less. */
-  void compact() {
-    SnapshotFiles snapshots = storage.snapshots();
-    if (snapshots != null) {
-      stages.writer.compact(stages.transfer.compactable(snapshots, stages.state::logBytesBehind));
-    }
-  }
-
-  /** durability P6: a node that has nobody to ask must not go on. Apply stage. */
-  void stateLost(boolean lost) {
-    loop.post(new Input.StateLost(lost));
-    if (lost && membership().members().size() == 1 && storage.remembered().isEmpty()) {
-      String reason =
-          "no snapshot is whole, and it is the only member: see docs/operations/damaged-log.md";
-      halt(reason, new StorageException(reason));
-    } else if (lost) {
-      shared.reports.warn(
-          "no snapshot of this node is whole, and its log begins later: it waits for a leader's");
-    }
   }
 
   /** How far the founding of the group is here. Any thread. */
@@ -244,7 +232,7 @@ public final class NodeRuntime {
   }
 
   /**
-   * Hands linearizable reads to the raft stage; null, or why none was taken. Any thread.
+   * Hands reads and watches to the raft stage; null, or why none was taken. Any thread.
    *
    * @param lent whether the raft stage may borrow the calling thread for a turn
    */
@@ -258,7 +246,9 @@ public final class NodeRuntime {
       return closedRefusal();
     }
     Refusal removed = retirement.refusal();
-    return foundingId != null || removed != null ? removed : new Refusal.NotFounded(founding().text());
+    return foundingId != null || removed != null
+        ? removed
+        : new Refusal.NotFounded(founding().text());
   }
 
   private Refusal closedRefusal() {
@@ -267,7 +257,9 @@ public final class NodeRuntime {
 
   /** A peer's message. Any thread. */
   public void received(Message message, Incarnation sender) {
-    if (foundingId != null && !end.hasBegun() && shared.mailbox.offer(new Mailbox.Received(message, sender))) {
+    if (foundingId != null
+        && !end.hasBegun()
+        && shared.mailbox.offer(new Mailbox.Received(message, sender))) {
       loop.wakeBorrowing();
     }
   }
@@ -334,7 +326,16 @@ public final class NodeRuntime {
    * @return completes, on a stage of ours, when the log is closed and the state machine left
    */
   public CompletableFuture<@Nullable Void> close() {
+    return close(0);
+  }
+
+  private void closeNow() {
     end("the node was closed before it was seen committed or overwritten", null, null);
+  }
+
+  /** As {@link #close()}; a leader hands over first, for so long at most. */
+  public CompletableFuture<@Nullable Void> close(long handOverNanos) {
+    farewell.begin(handOverNanos);
     return end.closed();
   }
 
@@ -382,6 +383,8 @@ public final class NodeRuntime {
       shared.snapshotPace.end();
       shared.snapshots.stop();
       members.stop(unknown);
+      leadership.stop(unknown);
+      farewell.stop();
       retirement.stop();
       loop.stop(closedRefusal(), unknown);
     } finally {

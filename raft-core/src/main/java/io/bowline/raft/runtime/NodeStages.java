@@ -4,6 +4,7 @@ import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
 
 /** The stages of one node, each made with those it hands its work to. Nothing runs yet. */
 final class NodeStages {
@@ -30,10 +31,15 @@ final class NodeStages {
             config.idleNanos(),
             shared.metrics,
             new LogStageListener(node));
-    this.state = new ReplicatedState(setup, shared, node::compact);
+    this.state = new ReplicatedState(setup, shared, () -> compact(storage));
     this.apply =
         new ApplyPipeline(
-            world, state, storage, config.maxApplyBytes(), shared, new ApplyStageListener(node));
+            world,
+            state,
+            storage,
+            config.maxApplyBytes(),
+            shared,
+            new ApplyStageListener(node, storage));
     this.loop =
         new NodeLoop(
             world,
@@ -69,5 +75,13 @@ final class NodeStages {
             writer,
             loop::task,
             shared.reports::serves);
+  }
+
+  /** A snapshot was taken: the log is needed less. */
+  private void compact(RaftStorage storage) {
+    SnapshotFiles snapshots = storage.snapshots();
+    if (snapshots != null) {
+      writer.compact(transfer.compactable(snapshots, state::logBytesBehind));
+    }
   }
 }

@@ -83,6 +83,10 @@ final class PendingProposals {
     runs.add(new Run(first, proposals));
   }
 
+  synchronized boolean isEmpty() {
+    return runs.isEmpty();
+  }
+
   /** Whose entries these committed ones are, by position; null if none of them is from here. */
   @Nullable Proposal @Nullable [] claim(EntryBatch committed, Outcomes outcomes) {
     EntryId last = committed.last();

@@ -20,13 +20,23 @@ final class PendingReads {
 
   /** The ticket's round is confirmed; they still wait for apply. */
   List<? extends Query> confirm(long ticket) {
-    List<? extends Query> queries = unconfirmed.remove(ticket);
-    if (queries == null) {
-      return List.of();
+    List<? extends Query> queries = take(ticket);
+    if (!queries.isEmpty()) {
+      awaitApply(queries);
     }
+    return queries;
+  }
+
+  /** They wait somewhere else from now on. */
+  List<? extends Query> take(long ticket) {
+    List<? extends Query> queries = unconfirmed.remove(ticket);
+    return queries == null ? List.of() : queries;
+  }
+
+  /** The apply stage has them, and settles them; here they end if it is too late for that. */
+  void awaitApply(List<? extends Query> queries) {
     confirmed.removeIf(PendingReads::allEnded);
     confirmed.add(queries);
-    return queries;
   }
 
   void refuse(long ticket, Refusal refusal, Outcomes outcomes) {
@@ -51,11 +61,11 @@ final class PendingReads {
             + lastApplied;
     long next = Long.MAX_VALUE;
     for (List<? extends Query> queries : unconfirmed.values()) {
-      next = Math.min(next, expire(queries, nowNanos, unheard, outcomes));
+      next = Math.min(next, expire(queries, nowNanos, unheard, lastApplied, outcomes));
     }
     unconfirmed.values().removeIf(queries -> isOver(queries, outcomes));
     for (List<? extends Query> queries : confirmed) {
-      next = Math.min(next, expire(queries, nowNanos, unapplied, outcomes));
+      next = Math.min(next, expire(queries, nowNanos, unapplied, lastApplied, outcomes));
     }
     confirmed.removeIf(PendingReads::allEnded); // the apply stage settles them
     return next;
@@ -70,14 +80,18 @@ final class PendingReads {
   }
 
   private static long expire(
-      List<? extends Query> queries, long nowNanos, String why, Outcomes outcomes) {
+      List<? extends Query> queries,
+      long nowNanos,
+      String why,
+      long lastApplied,
+      Outcomes outcomes) {
     long next = Long.MAX_VALUE;
     for (Query query : queries) {
       if (query.isEnded()) {
         continue;
       }
       if (query.deadlineNanos - nowNanos <= 0) {
-        outcomes.refused(query, new Refusal.TimedOut(why));
+        outcomes.refused(query, query.late(why, lastApplied));
       } else {
         next = Math.min(next, query.deadlineNanos);
       }

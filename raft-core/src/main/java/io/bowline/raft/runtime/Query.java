@@ -1,9 +1,10 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import org.jspecify.annotations.Nullable;
 
-/** One linearizable read on its way. */
+/** One read on its way. */
 public abstract non-sealed class Query extends Call {
   private static final int OBJECT_BYTES = 64;
 
@@ -15,14 +16,17 @@ public abstract non-sealed class Query extends Call {
    */
   public record Answer(Runnable tell, int bytes) {}
 
+  final ReadMode mode;
   private final int queryBytes;
 
   /**
    * Given up at that time (the environment's clock); {@code replies} as for a proposal, {@code
    * queryBytes} 0 where nobody knows.
    */
-  protected Query(int queryBytes, long deadlineNanos, @Nullable ReplyBuffer replies) {
+  protected Query(
+      ReadMode mode, int queryBytes, long deadlineNanos, @Nullable ReplyBuffer replies) {
     super(deadlineNanos, replies);
+    this.mode = mode;
     this.queryBytes = queryBytes;
   }
 
@@ -36,6 +40,13 @@ public abstract non-sealed class Query extends Call {
    * its effect. Throws nothing but what ends the process: a lack of memory.
    */
   protected abstract Answer run(long lastApplied);
+
+  /** Its time is over, for that reason unless it is an index of its own that it has waited for. */
+  final Refusal late(String why, long lastApplied) {
+    return mode instanceof ReadMode.AtLeast least && least.index() > lastApplied
+        ? new Refusal.NotYet(least.index(), lastApplied)
+        : new Refusal.TimedOut(why);
+  }
 
   /** Not read. */
   protected abstract void refused(Refusal refusal);

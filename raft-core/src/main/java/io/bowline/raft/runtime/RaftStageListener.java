@@ -51,6 +51,20 @@ final class RaftStageListener implements LoopListener {
   }
 
   @Override
+  public void handsOver(@Nullable String why) {
+    if (why != null) {
+      reports.handsOver(why);
+    } else {
+      node.loop().task(() -> {}); // a turn for the proposals that have waited
+    }
+  }
+
+  @Override
+  public void transferred(Effect.Transferred answer) {
+    node.leadership().answered(answer.ticket(), answer.outcome());
+  }
+
+  @Override
   public void lookFor(List<Sought> nodes) {
     peers.lookFor(nodes);
   }
@@ -71,6 +85,7 @@ final class RaftStageListener implements LoopListener {
   @Override
   public void turned(long nowNanos, long applicable) {
     node.health().look(nowNanos, applicable);
+    node.farewell.look(nowNanos);
   }
 
   /** durability D-e: only a restart opens the log again. */

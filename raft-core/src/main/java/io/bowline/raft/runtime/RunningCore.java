@@ -34,7 +34,7 @@ final class RunningCore {
     return core.status();
   }
 
-  /** Before a heartbeat, whose answer says how far the state machine is. */
+  /** For the answer to a heartbeat, and for a leader's watches. */
   void tellApplied(long now) {
     long index = applied.getAsLong();
     if (index != toldApplied) {

@@ -29,6 +29,8 @@ final class SharedParts {
   /** The raft stage's: the apply stage has its own. */
   final Outcomes outcomes;
 
+  final MemberReads memberReads;
+  final HeldProposals held = new HeldProposals();
   final SnapshotThrottle snapshotPace;
   final SnapshotBoard snapshots;
 
@@ -50,6 +52,7 @@ final class SharedParts {
     this.beatsRarely = setup.core().beatsRarely();
     this.news = new ClientNews(group, foreign);
     this.outcomes = new Outcomes(admission);
+    this.memberReads = new MemberReads(reads, outcomes);
     this.snapshotPace = new SnapshotThrottle(world, config.snapshotBytesPerSecond());
     this.snapshots = new SnapshotBoard(world, setup.events());
   }

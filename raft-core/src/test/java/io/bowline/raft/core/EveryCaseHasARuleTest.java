@@ -33,6 +33,10 @@ class EveryCaseHasARuleTest {
           " to=n2#2",
           "Connected",
           " peer=n2#2",
+          "LeaderGone",
+          " leader=n2 term=2 connection=1",
+          "Watch",
+          " reach=majority",
           "SnapshotReceived",
           " from=n2#2 meta=SnapshotMeta{last=0@0}");
 

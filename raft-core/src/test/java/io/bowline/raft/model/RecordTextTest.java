@@ -84,7 +84,8 @@ class RecordTextTest {
 
     String line = RecordText.write(asked);
 
-    assertThat(line).isEqualTo("Query id=1 group=g timeoutNanos=2ms query=0x00ff10");
+    assertThat(line)
+        .isEqualTo("Query id=1 group=g timeoutNanos=2ms query=0x00ff10 mode=Linearizable");
     assertThat(RecordText.read(line, ClientRequest.class)).isEqualTo(asked);
   }
 

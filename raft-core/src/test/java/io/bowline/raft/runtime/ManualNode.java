@@ -15,6 +15,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotOutcome;
@@ -164,7 +165,7 @@ final class ManualNode {
   }
 
   Query query() {
-    return new Query(0, world.nanoTime() + 5 * SECOND, null) {
+    return new Query(ReadMode.linearizable(), 0, world.nanoTime() + 5 * SECOND, null) {
       @Override
       protected Answer run(long lastApplied) {
         return new Answer(() -> outcomes.add("read " + lastApplied), 0);

@@ -2,6 +2,7 @@ package io.bowline.raft.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +16,7 @@ class PendingReadsTest {
   private final List<Refusal> told = new ArrayList<>();
 
   private Query until(long deadline) {
-    return new Query(0, deadline, null) {
+    return new Query(ReadMode.linearizable(), 0, deadline, null) {
       @Override
       protected Answer run(long lastApplied) {
         throw new AssertionError("nothing is applied");

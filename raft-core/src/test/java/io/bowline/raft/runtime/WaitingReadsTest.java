@@ -2,6 +2,7 @@ package io.bowline.raft.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,7 @@ class WaitingReadsTest {
     List<Query> queries = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       queries.add(
-          new Query(0, Long.MAX_VALUE, null) {
+          new Query(ReadMode.linearizable(), 0, Long.MAX_VALUE, null) {
             @Override
             protected Answer run(long lastApplied) {
               answered++;
