@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.model.Refusal;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -15,6 +16,7 @@ final class Admission {
   private final RuntimeConfig config;
   private final LongSupplier clock;
   private final ApplyPace pace;
+  private final FairShares shares;
   private final AtomicInteger proposals = new AtomicInteger();
   private final AtomicInteger reads = new AtomicInteger();
   private final AtomicLong bytes = new AtomicLong();
@@ -25,7 +27,9 @@ final class Admission {
   Admission(RuntimeConfig config, LongSupplier clock) {
     this.config = config;
     this.clock = clock;
-    this.pace = new ApplyPace(config.callTimeoutNanos() / 2);
+    long mostWaitNanos = config.callTimeoutNanos() / 2;
+    this.pace = new ApplyPace(mostWaitNanos);
+    this.shares = new FairShares(config, mostWaitNanos);
   }
 
   /** How fast apply is: its stage keeps it, admission asks it. */
@@ -88,6 +92,36 @@ final class Admission {
     return new Refusal.Overloaded("maxUncommittedBytes", config.maxUncommittedBytes(), now - held);
   }
 
+  /**
+   * Judges calls that were just taken by their callers' shares, and gives them back if it refuses.
+   *
+   * @param inMailbox calls that wait for the raft stage, with these
+   */
+  @Nullable Refusal shared(List<? extends Call> calls, int inMailbox) {
+    boolean isCrowded =
+        proposals.get() > config.maxPendingProposals() / 2
+            || reads.get() > config.maxWaitingReads() / 2
+            || bytes.get() > config.maxUncommittedBytes() / 2
+            || inMailbox > config.maxMailboxItems() / 2
+            || pace.longWaitNanos() != 0;
+    if (!isCrowded) {
+      return null;
+    }
+    FairShares.Load load =
+        new FairShares.Load(
+            proposals.get(), reads.get(), bytes.get(), inMailbox, pace.longWaitNanos());
+    Refusal refusal = shares.charge(calls, load, clock.getAsLong());
+    if (refusal != null) {
+      calls.forEach(this::giveBack);
+    }
+    return refusal;
+  }
+
+  /** These have found a bound reached. */
+  void turnedAway(List<? extends Call> calls) {
+    shares.turnedAway(calls, clock.getAsLong());
+  }
+
   /** These are over. */
   void giveBack(int proposalCount, int readCount, long held) {
     if (proposalCount != 0) {
@@ -124,6 +158,10 @@ final class Admission {
       metrics.add("bowline.messages.dropped.total", lost - measuredDropped);
       measuredDropped = lost;
     }
+  }
+
+  int chargedCallers() {
+    return shares.callers();
   }
 
   int pendingProposals() {

@@ -46,6 +46,7 @@ final class ApplyPace {
   private volatile long busySince = NOT_BUSY;
   private volatile long target;
   private volatile long applied;
+  private volatile long longWaitNanos;
 
   ApplyPace(long mostWaitNanos) {
     this.mostWaitNanos = mostWaitNanos;
@@ -91,11 +92,21 @@ final class ApplyPace {
     if (since != NOT_BUSY) {
       wait += nowNanos - since;
     }
+    if (wait > mostWaitNanos / 2.0) {
+      longWaitNanos = (long) wait;
+    } else if (longWaitNanos != 0) {
+      longWaitNanos = 0;
+    }
     if (wait <= mostWaitNanos) {
       return null;
     }
     return new Refusal.Overloaded(
         "applyBacklogMillis", mostWaitNanos / 1_000_000, (long) (wait / 1_000_000));
+  }
+
+  /** The wait that {@link #refusal} has found last, if that was over half of the most; else 0. */
+  long longWaitNanos() {
+    return longWaitNanos;
   }
 
   /** How many entries one turn may take. */

@@ -26,6 +26,9 @@ abstract sealed class Call permits Proposal, Query {
   final long deadlineNanos;
   final @Nullable ReplyBuffer replies;
 
+  /** Whose share it counts in, if it came to a crowded node; set before it enters the mailbox. */
+  FairShares.@Nullable Charge charge;
+
   @SuppressWarnings("unused") // by its handle
   private volatile int state;
 
@@ -42,7 +45,7 @@ abstract sealed class Call permits Proposal, Query {
    * false if anything has happened to it before: then each goes by itself.
    */
   final boolean isOverAtOnce() {
-    return STATE.compareAndSet(this, 0, ENDED | TOLD | SETTLED);
+    return over(STATE.compareAndSet(this, 0, ENDED | TOLD | SETTLED));
   }
 
   /** True for the first caller only, which then says how it ended. */
@@ -56,12 +59,29 @@ abstract sealed class Call permits Proposal, Query {
 
   /** Its caller knows; true if that was the last: it is given back now. */
   final boolean told() {
-    return ((int) STATE.getAndBitwiseOr(this, TOLD) & (TOLD | SETTLED)) == SETTLED;
+    return over(((int) STATE.getAndBitwiseOr(this, TOLD) & (TOLD | SETTLED)) == SETTLED);
   }
 
   /** Refused, applied or answered: nothing of it waits; true if that was the last. */
   final boolean settled() {
-    return (state & SETTLED) == 0
-        && ((int) STATE.getAndBitwiseOr(this, SETTLED) & (TOLD | SETTLED)) == TOLD;
+    return over(
+        (state & SETTLED) == 0
+            && ((int) STATE.getAndBitwiseOr(this, SETTLED) & (TOLD | SETTLED)) == TOLD);
+  }
+
+  private boolean over(boolean isOver) {
+    if (isOver) {
+      discharge();
+    }
+    return isOver;
+  }
+
+  /** It counts in nobody's share any more. */
+  final void discharge() {
+    FairShares.Charge held = charge;
+    if (held != null) {
+      charge = null;
+      held.release(this);
+    }
   }
 }

@@ -82,11 +82,7 @@ final class Mailbox {
     if (refusal == null) {
       refusal = admission.proposals(count, waiting.bytes() + (long) count * Frame.HEADER_BYTES);
     }
-    if (refusal == null) {
-      callerItems.addAndGet(count);
-      items.add(waiting);
-    }
-    return refusal;
+    return enter(waiting, waiting.proposals(), refusal);
   }
 
   /** Takes queries, or says which bound is reached. */
@@ -100,11 +96,20 @@ final class Mailbox {
       }
       refusal = admission.reads(count, bytes);
     }
-    if (refusal == null) {
-      callerItems.addAndGet(count);
-      items.add(waiting);
+    return enter(waiting, waiting.queries(), refusal);
+  }
+
+  private @Nullable Refusal enter(Item item, List<? extends Call> calls, @Nullable Refusal bound) {
+    if (bound != null) {
+      admission.turnedAway(calls);
+      return bound;
     }
-    return refusal;
+    Refusal share = admission.shared(calls, callerItems.get() + calls.size());
+    if (share == null) {
+      callerItems.addAndGet(calls.size());
+      items.add(item);
+    }
+    return share;
   }
 
   private @Nullable Refusal tooMany(int count) {

@@ -20,6 +20,11 @@ public final class ReplyBuffer {
     waiting.add(reply);
   }
 
+  /** The same object for all buffers of one connection. */
+  Object connection() {
+    return sink.greetings();
+  }
+
   /** Sends what waits. */
   public void flush() {
     List<ClientReply> batch;

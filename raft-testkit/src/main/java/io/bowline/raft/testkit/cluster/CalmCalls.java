@@ -292,7 +292,11 @@ final class CalmCalls implements CalmListener, CallsInCalm {
     }
     // a call's bytes are held until its callback is over, in the world it has ended before
     long held = HELD * (bytes + (long) calls * Frame.HEADER_BYTES);
-    return (over.limit().endsWith("Bytes") ? held : calls) > over.allowed();
+    long taken = over.limit().endsWith("Bytes") ? held : calls;
+    if (over.limit().startsWith("fair share of ")) {
+      return calls > 1 && 5 * taken > 4 * over.allowed(); // over four times what stays free
+    }
+    return taken > over.allowed();
   }
 
   /**

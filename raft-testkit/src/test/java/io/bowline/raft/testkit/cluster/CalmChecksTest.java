@@ -1,11 +1,10 @@
 package io.bowline.raft.testkit.cluster;
 
-import io.bowline.raft.model.FoundingId;
-
 import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
@@ -72,6 +71,26 @@ class CalmChecksTest {
     assertSeen("CALM_SERVES", () -> ask(follower()).ended(overloaded));
     assertSeen("CALM_SERVES", () -> ask(cluster.leaderSlot()).ended(elsewhere));
     assertSeen("CALM_SERVES", () -> ask(follower()).ended(new Outcome.Unknown<>("")));
+  }
+
+  @Test
+  void aFairShareIsReachedBeyondFourFifthsOfItsBoundOnly() {
+    beCalm();
+    for (int i = 0; i < 40; i++) {
+      cluster.history().invoked(cluster.leaderSlot(), true, new Prng(i));
+    }
+
+    ask(cluster.leaderSlot()).ended(overloaded("fair share of maxWaitingReads", 50));
+
+    assertSeen(
+        "CALM_SERVES", () -> ask(cluster.leaderSlot()).ended(overloaded("maxWaitingReads", 50)));
+    assertSeen(
+        "CALM_SERVES",
+        () -> ask(cluster.leaderSlot()).ended(overloaded("fair share of maxWaitingReads", 60)));
+  }
+
+  private static Outcome<?> overloaded(String limit, long allowed) {
+    return new Outcome.NotCommitted<>(new Refusal.Overloaded(limit, allowed, 40), null);
   }
 
   @Test

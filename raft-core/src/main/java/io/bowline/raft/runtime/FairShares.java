@@ -1,0 +1,209 @@
+package io.bowline.raft.runtime;
+
+import io.bowline.raft.model.Refusal;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps one caller from taking all the room of a node: while there are several, none may hold more
+ * than four times what stays free of a bound. So one that floods leaves a fifth, and however many
+ * there are, they leave a quarter of what the largest of them holds.
+ *
+ * <p>Callers are the sessions, the connections beside their sessions, and this node for all that it
+ * asks without a session. Only calls that come while a bound is over half full are counted here, so
+ * a node that is not crowded pays nothing for it. Safe from any thread.
+ */
+final class FairShares {
+  private static final int TIMES_FREE = 4;
+
+  /** For so long room is kept for a caller that came to a crowded node. */
+  private static final long LATELY_NANOS = 10_000_000_000L;
+
+  private static final Object THIS_NODE = new Object();
+
+  /**
+   * What a node holds, the calls that are judged included.
+   *
+   * @param waitNanos for how long the state machine has work
+   */
+  record Load(int proposals, int reads, long bytes, int inMailbox, long waitNanos) {}
+
+  /** What one caller holds. */
+  private static final class Holder {
+    final Object caller;
+    int proposals;
+    int reads;
+    long bytes;
+
+    Holder(Object caller) {
+      this.caller = caller;
+    }
+
+    int calls() {
+      return proposals + reads;
+    }
+  }
+
+  /** Who holds a call: its connection, its session, or both. */
+  final class Charge {
+    private final List<Holder> to;
+
+    private Charge(List<Holder> to) {
+      this.to = to;
+    }
+
+    /** The call is over. */
+    void release(Call call) {
+      add(this, call, -1);
+    }
+  }
+
+  private final RuntimeConfig config;
+  private final long mostWaitNanos;
+
+  /** Those that hold something. */
+  private final Map<Object, Holder> holders = new HashMap<>();
+
+  private @Nullable Object newest;
+  private long newestNanos;
+
+  /** When another caller than the newest came last. */
+  private @Nullable Long otherNanos;
+
+  FairShares(RuntimeConfig config, long mostWaitNanos) {
+    this.config = config;
+    this.mostWaitNanos = mostWaitNanos;
+  }
+
+  /** These came in vain: there is room for them when they come again. */
+  synchronized void turnedAway(List<? extends Call> calls, long nowNanos) {
+    calls.forEach(call -> seen(call, nowNanos));
+  }
+
+  /**
+   * Charges calls of one kind to their callers, or says of which bound one of these has its share.
+   */
+  synchronized @Nullable Refusal charge(List<? extends Call> calls, Load load, long nowNanos) {
+    List<Holder> charged = new ArrayList<>(2);
+    Charge charge = null;
+    Call before = null;
+    for (Call call : calls) {
+      if (charge == null || before == null || !isOfSameCallers(call, before)) {
+        seen(call, nowNanos);
+        charge = chargeFor(call);
+        charged.addAll(charge.to);
+      }
+      add(charge, call, 1);
+      call.charge = charge;
+      before = call;
+    }
+    if (otherNanos == null || nowNanos - otherNanos > LATELY_NANOS) {
+      return null;
+    }
+    for (Holder holder : charged) {
+      Refusal refusal = refusal(holder, calls, load);
+      if (refusal != null) {
+        calls.forEach(Call::discharge);
+        return refusal;
+      }
+    }
+    return null;
+  }
+
+  /** The session of a connection is no other caller than that connection. */
+  private void seen(Call call, long nowNanos) {
+    Object caller = caller(call);
+    if (newest != null && !newest.equals(caller)) {
+      otherNanos = newestNanos;
+    }
+    newest = caller;
+    newestNanos = nowNanos;
+  }
+
+  private static Object caller(Call call) {
+    if (call.replies != null) {
+      return call.replies.connection();
+    }
+    Long session = session(call);
+    return session == null ? THIS_NODE : session;
+  }
+
+  private static @Nullable Long session(Call call) {
+    return call instanceof Proposal proposal && proposal.session != null
+        ? proposal.session.session()
+        : null;
+  }
+
+  private static boolean isOfSameCallers(Call one, Call other) {
+    return one.replies == other.replies && Objects.equals(session(one), session(other));
+  }
+
+  private Charge chargeFor(Call call) {
+    Holder first = holders.computeIfAbsent(caller(call), Holder::new);
+    Long session = session(call);
+    return new Charge(
+        session == null || call.replies == null
+            ? List.of(first)
+            : List.of(first, holders.computeIfAbsent(session, Holder::new)));
+  }
+
+  private synchronized void add(Charge charge, Call call, int sign) {
+    for (Holder holder : charge.to) {
+      if (call instanceof Proposal) {
+        holder.proposals += sign;
+      } else {
+        holder.reads += sign;
+      }
+      holder.bytes += sign * call.heldBytes();
+      if (holder.calls() == 0) {
+        holders.remove(holder.caller);
+      }
+    }
+  }
+
+  /** A caller's only call is taken wherever there is room for it. */
+  private @Nullable Refusal refusal(Holder of, List<? extends Call> calls, Load load) {
+    if (of.calls() == 1) {
+      return null;
+    }
+    int count = calls.size();
+    if (calls.get(0) instanceof Proposal) {
+      if (of.proposals > 1
+          && isOver(of.proposals, load.proposals(), config.maxPendingProposals())) {
+        return shareOf(
+            "maxPendingProposals", config.maxPendingProposals(), load.proposals() - count);
+      }
+    } else if (of.reads > 1 && isOver(of.reads, load.reads(), config.maxWaitingReads())) {
+      return shareOf("maxWaitingReads", config.maxWaitingReads(), load.reads() - count);
+    }
+    if (isOver(of.bytes, load.bytes(), config.maxUncommittedBytes())) {
+      long asked = calls.stream().mapToLong(Call::heldBytes).sum();
+      return shareOf("maxUncommittedBytes", config.maxUncommittedBytes(), load.bytes() - asked);
+    }
+    if (isOver(of.calls(), load.inMailbox(), config.maxMailboxItems())) {
+      return shareOf("maxMailboxItems", config.maxMailboxItems(), load.inMailbox() - count);
+    }
+    long itsWaitNanos = load.waitNanos() / (load.proposals() + load.reads()) * of.calls();
+    return isOver(itsWaitNanos, load.waitNanos(), mostWaitNanos)
+        ? shareOf("applyBacklogMillis", mostWaitNanos / 1_000_000, load.waitNanos() / 1_000_000)
+        : null;
+  }
+
+  /** Nobody holds more than all, so no share is reached before four fifths of its bound are. */
+  private static boolean isOver(long held, long all, long allowed) {
+    return Math.min(held, all) > TIMES_FREE * (allowed - all);
+  }
+
+  private static Refusal shareOf(String limit, long allowed, long now) {
+    return new Refusal.Overloaded("fair share of " + limit, allowed, now);
+  }
+
+  /** How many callers hold something. */
+  synchronized int callers() {
+    return holders.size();
+  }
+}

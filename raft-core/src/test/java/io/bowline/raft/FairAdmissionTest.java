@@ -1,0 +1,121 @@
+package io.bowline.raft;
+
+import static io.bowline.raft.OneNode.committed;
+import static io.bowline.raft.OneNode.config;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.runtime.ReplyBuffer;
+import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.TransportHandler.ReplySink;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** One client floods a node whose state machine does not keep up; another one is served. */
+@Timeout(60)
+class FairAdmissionTest {
+  private static final long TIMEOUT = SECONDS.toNanos(30);
+
+  /** A connection with a session. */
+  private static final class Client implements ReplySink {
+    private final RaftNode<String, Long> node;
+    private final Greetings greetings = new Greetings();
+    private final Map<Long, CompletableFuture<ClientReply>> answers = new ConcurrentHashMap<>();
+    private final SessionKey key;
+    private final long session;
+    private long next = 3;
+
+    Client(RaftNode<String, Long> node, long name) {
+      this.node = node;
+      this.key = new SessionKey(name, name);
+      send(
+          List.of(
+              new ClientRequest.Greet(1, node.group(), TIMEOUT, null),
+              new ClientRequest.OpenSession(2, node.group(), TIMEOUT, key)));
+      this.session = ((ClientReply.Done) answer(2).join()).index();
+    }
+
+    List<CompletableFuture<ClientReply>> submit(int count) {
+      List<ClientRequest> batch = new ArrayList<>();
+      for (long first = next; next < first + count; next++) {
+        SessionHeader header = new SessionHeader(session, key, next, first);
+        batch.add(
+            new ClientRequest.Command(
+                next, node.group(), TIMEOUT, header, Payload.of("x".getBytes(UTF_8))));
+      }
+      send(batch);
+      return batch.stream().map(request -> answer(request.id())).toList();
+    }
+
+    private void send(List<ClientRequest> batch) {
+      ReplyBuffer buffer = new ReplyBuffer(this);
+      node.requests(batch, greetings, buffer);
+      buffer.flush();
+    }
+
+    private CompletableFuture<ClientReply> answer(long id) {
+      return answers.computeIfAbsent(id, any -> new CompletableFuture<>());
+    }
+
+    @Override
+    public void reply(List<ClientReply> replies) {
+      replies.forEach(reply -> answer(reply.id()).complete(reply));
+    }
+
+    @Override
+    public Greetings greetings() {
+      return greetings;
+    }
+  }
+
+  @Test
+  void whoAsksNowAndThenIsRefusedOnceAtMostAndThenServedInEveryFlood() throws Exception {
+    RaftConfig config =
+        config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(100).build();
+    Semaphore stopped = new Semaphore(0);
+    Semaphore goesOn = new Semaphore(0);
+    try (OneNode one = new OneNode(config)) {
+      one.machine.bend(
+          "apply stop",
+          () -> {
+            stopped.release();
+            goesOn.acquireUninterruptibly();
+          });
+      Client flooder = new Client(one.node, 1);
+      Client asker = new Client(one.node, 2);
+      List<ClientReply> asked = new ArrayList<>();
+
+      for (int round = 0; round < 6; round++) {
+        CompletableFuture<Outcome<Long>> stop = one.node.propose("stop");
+        stopped.acquire();
+        List<CompletableFuture<ClientReply>> flood = flooder.submit(300);
+        CompletableFuture<ClientReply> question = asker.submit(1).get(0);
+        goesOn.release();
+
+        committed(stop);
+        asked.add(question.join());
+        assertThat(
+                flood.stream()
+                    .map(CompletableFuture::join)
+                    .filter(ClientReply.Done.class::isInstance))
+            .hasSizeLessThan(100);
+      }
+
+      assertThat(asked.subList(1, 6)).allMatch(ClientReply.Done.class::isInstance);
+    }
+  }
+}
