@@ -9,9 +9,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one caller from taking all the room of a node: while there are several, none may hold more
- * than four times what stays free of a bound. So one that floods leaves a fifth, and however many
- * there are, they leave a quarter of what the largest of them holds.
+ * Keeps one caller from taking all the room of a node: while there are several, the last fifth of a
+ * bound is for those that hold little: at most half of an even share, and at most four times what
+ * stays free.
  *
  * <p>Callers are the sessions, the connections beside their sessions, and this node for all that it
  * asks without a session. Only calls that come while a bound is over half full are counted here, so
@@ -34,12 +34,14 @@ final class FairShares {
 
   /** What one caller holds. */
   private static final class Holder {
+    final Map<Object, Holder> among;
     final Object caller;
     int proposals;
     int reads;
     long bytes;
 
-    Holder(Object caller) {
+    Holder(Map<Object, Holder> among, Object caller) {
+      this.among = among;
       this.caller = caller;
     }
 
@@ -67,6 +69,9 @@ final class FairShares {
 
   /** Those that hold something. */
   private final Map<Object, Holder> holders = new HashMap<>();
+
+  /** The sessions of connections, apart: to open many must not shrink the even share of others. */
+  private final Map<Object, Holder> sessions = new HashMap<>();
 
   private @Nullable Object newest;
   private long newestNanos;
@@ -143,12 +148,16 @@ final class FairShares {
   }
 
   private Charge chargeFor(Call call) {
-    Holder first = holders.computeIfAbsent(caller(call), Holder::new);
+    Holder first = holder(holders, caller(call));
     Long session = session(call);
     return new Charge(
         session == null || call.replies == null
             ? List.of(first)
-            : List.of(first, holders.computeIfAbsent(session, Holder::new)));
+            : List.of(first, holder(sessions, session)));
+  }
+
+  private static Holder holder(Map<Object, Holder> among, Object caller) {
+    return among.computeIfAbsent(caller, any -> new Holder(among, caller));
   }
 
   private synchronized void add(Charge charge, Call call, int sign) {
@@ -160,7 +169,7 @@ final class FairShares {
       }
       holder.bytes += sign * call.heldBytes();
       if (holder.calls() == 0) {
-        holders.remove(holder.caller);
+        holder.among.remove(holder.caller);
       }
     }
   }
@@ -193,9 +202,14 @@ final class FairShares {
         : null;
   }
 
-  /** Nobody holds more than all, so no share is reached before four fifths of its bound are. */
-  private static boolean isOver(long held, long all, long allowed) {
-    return Math.min(held, all) > TIMES_FREE * (allowed - all);
+  /**
+   * Nobody has its share before four fifths of a bound are taken. The even share is for floods of
+   * many: without it, whoever comes first when a batch has ended would take most of that room, and
+   * the rest would fill it up with one call each.
+   */
+  private boolean isOver(long held, long all, long allowed) {
+    long most = TIMES_FREE * (allowed - all);
+    return all > most && held > Math.min(most, allowed / (2L * holders.size()));
   }
 
   private static Refusal shareOf(String limit, long allowed, long now) {
@@ -204,6 +218,6 @@ final class FairShares {
 
   /** How many callers hold something. */
   synchronized int callers() {
-    return holders.size();
+    return holders.size() + sessions.size();
   }
 }

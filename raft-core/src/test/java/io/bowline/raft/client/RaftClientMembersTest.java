@@ -114,6 +114,10 @@ class RaftClientMembersTest extends ClientUnderTest {
     first.reply(members(0, "d"));
     askedAfter(first, ATTEMPT.multipliedBy(5), "a", "b", "c", "d");
     time.advance(Duration.ofMillis(200));
+    if (nodes.last().address.equals(first.address)) {
+      nodes.last().open().notLeader(nodes.last().lastRequest(), null);
+      time.advance(Duration.ofMillis(200));
+    }
     Talk leader = nodes.last().open();
     leader.done(leader.lastRequest(), 9, "");
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
@@ -177,13 +178,14 @@ class FairSharesTest {
     node(MANY, 2_000, MANY, MANY);
     List<ReplyBuffer> flooders = Stream.generate(FairSharesTest::connection).limit(200).toList();
 
-    for (int round = 0; round < 40; round++) {
-      flooders.forEach(one -> propose(one, 0, 1));
-      if (round >= 30) {
-        assertThat(admission.pendingProposals()).isGreaterThan(1_900);
+    for (int round = 1; round <= 100; round++) {
+      endOldest(taken.size() / 20);
+      flooders.forEach(one -> flood(() -> propose(one, 0, 1)));
+
+      assertThat(admission.pendingProposals()).isGreaterThanOrEqualTo(1_600);
+      if (round > 40 && round % 10 == 0) {
         assertThat(propose(asker, 0, 1)).isNull();
       }
-      endOldest(taken.size() / 20);
     }
   }
 
@@ -244,7 +246,7 @@ class FairSharesTest {
 
   private static final class Read extends Query {
     Read(@Nullable ReplyBuffer connection) {
-      super(0, 0, connection);
+      super(ReadMode.linearizable(), 0, 0, connection);
     }
 
     @Override

@@ -294,7 +294,7 @@ final class CalmCalls implements CalmListener, CallsInCalm {
     long held = HELD * (bytes + (long) calls * Frame.HEADER_BYTES);
     long taken = over.limit().endsWith("Bytes") ? held : calls;
     if (over.limit().startsWith("fair share of ")) {
-      return calls > 1 && 5 * taken > 4 * over.allowed(); // over four times what stays free
+      return calls > 1 && 5 * taken > 4 * over.allowed(); // only the last fifth is shared
     }
     return taken > over.allowed();
   }
