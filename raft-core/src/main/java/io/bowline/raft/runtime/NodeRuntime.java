@@ -320,20 +320,16 @@ public final class NodeRuntime {
     return world.executor(NodeEnvironment.Stage.CALLBACK);
   }
 
-  /**
-   * Ends in order: what waits is written, the files are closed. Idempotent, also after a halt.
-   *
-   * @return completes, on a stage of ours, when the log is closed and the state machine left
-   */
-  public CompletableFuture<@Nullable Void> close() {
-    return close(0);
-  }
-
   private void closeNow() {
     end("the node was closed before it was seen committed or overwritten", null, null);
   }
 
-  /** As {@link #close()}; a leader hands over first, for so long at most. */
+  /**
+   * Ends in order: a leader hands over, for so long at most; what waits is written, the files are
+   * closed. Idempotent, also after a halt.
+   *
+   * @return completes, on a stage of ours, when the log is closed and the state machine left
+   */
   public CompletableFuture<@Nullable Void> close(long handOverNanos) {
     farewell.begin(handOverNanos);
     return end.closed();

@@ -68,7 +68,8 @@ final class ScenarioWorld {
       Message message = RecordText.read(text, Message.class);
       return new Input.Receive(message, incarnationOf(message.from()));
     }
-    Input input = RecordText.read(withPeers(text), Input.class);
+    Input input =
+        RecordText.read(text.startsWith("Transfer") ? text : withPeers(text), Input.class);
     if (input instanceof Input.Durable in) {
       return new Input.Durable(in.write() + writeBase);
     } else if (input instanceof Input.WriteFailed in) {

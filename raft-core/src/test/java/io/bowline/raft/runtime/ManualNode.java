@@ -193,7 +193,7 @@ final class ManualNode {
   }
 
   void close() {
-    CompletableFuture<?> closed = runtime.close();
+    CompletableFuture<?> closed = runtime.close(0);
     world.pass(SECOND);
     assertThat(closed).isCompleted();
   }

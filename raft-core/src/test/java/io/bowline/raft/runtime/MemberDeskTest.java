@@ -101,7 +101,7 @@ class MemberDeskTest {
     world.run();
 
     wish(desk, ADD); // not begun yet
-    CompletableFuture<?> unused = node.runtime.close();
+    CompletableFuture<?> unused = node.runtime.close(0);
     world.run();
 
     assertThat(world.timers()).isZero();

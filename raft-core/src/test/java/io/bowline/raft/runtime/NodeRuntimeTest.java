@@ -47,7 +47,7 @@ class NodeRuntimeTest {
     world.immediate.add(Stage.CALLBACK);
     world.pass(60 * MILLI);
 
-    CompletableFuture<?> closed = node.runtime.close();
+    CompletableFuture<?> closed = node.runtime.close(0);
     world.run();
 
     assertThat(closed).isCompleted();
@@ -168,7 +168,7 @@ class NodeRuntimeTest {
   @Test
   void aNodeThatIsNotClosedYetSaysWhy() {
     world.standing.add(Stage.LOG);
-    CompletableFuture<?> closed = node.runtime.close();
+    CompletableFuture<?> closed = node.runtime.close(0);
     assertThat(node.runtime.view())
         .isEqualTo(new NodeEvents.LeaderView(NodeRole.FOLLOWER, 1, null, null));
     world.pass(SECOND);

@@ -1,0 +1,110 @@
+package io.bowline.raft;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Outcome.Committed;
+import io.bowline.raft.model.Outcome.NotCommitted;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.TransferOutcome;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A transfer, and the close of a leader, in a group that runs on threads. */
+class HandOverTest {
+  private ThreeHosts hosts;
+
+  @BeforeEach
+  void open(@TempDir Path directory) throws RaftException {
+    hosts = new ThreeHosts(directory, (id, host) -> {});
+    hosts.commit("first");
+    hosts.assertEqual();
+  }
+
+  @AfterEach
+  void close() {
+    hosts.close();
+  }
+
+  private static <T> T end(CompletableFuture<T> call) {
+    return call.orTimeout(20, SECONDS).join();
+  }
+
+  private static List<CompletableFuture<Outcome<Long>>> propose(RaftNode<String, Long> at) {
+    return IntStream.range(0, 100).mapToObj(i -> at.propose("more")).toList();
+  }
+
+  @Test
+  void eachProposalAroundATransferIsCommittedOrToldWhereToGo() {
+    RaftNode<String, Long> old = hosts.node(hosts.leader());
+    NodeId next = hosts.follower();
+    List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>(propose(old));
+
+    CompletableFuture<TransferOutcome> transfer = old.admin().transfer(next);
+    calls.addAll(propose(old));
+
+    assertThat(end(transfer))
+        .isInstanceOfSatisfying(
+            TransferOutcome.Done.class, done -> assertThat(done.leader()).isEqualTo(next));
+    Outcome<Long> elsewhere = new NotCommitted<>(new Refusal.NotLeader(), next);
+    List<Outcome<Long>> outcomes = calls.stream().map(HandOverTest::end).toList();
+    assertThat(outcomes)
+        .contains(elsewhere)
+        .allMatch(one -> one instanceof Committed || one.equals(elsewhere));
+    assertThat(hosts.commit("last"))
+        .isEqualTo(2 + outcomes.stream().filter(Committed.class::isInstance).count());
+  }
+
+  @Test
+  void proposalsWaitForATransferThatIsGivenUpAndAreCommitted() {
+    RaftNode<String, Long> old = hosts.node(hosts.leader());
+    NodeId cut = hosts.follower();
+    hosts.network.isolate(cut);
+    end(old.propose("what it lacks"));
+
+    CompletableFuture<TransferOutcome> transfer = old.admin().transfer(cut);
+    List<CompletableFuture<Outcome<Long>>> calls = propose(old);
+
+    assertThat(end(transfer)).isInstanceOf(TransferOutcome.Refused.class);
+    assertThat(calls.stream().map(call -> ((Committed<Long>) end(call)).reply())).isSorted();
+  }
+
+  @Test
+  void aLeaderThatIsClosedTellsItsHealthFirstAndLeavesASuccessor() {
+    NodeId old = hosts.leader();
+    List<CompletableFuture<Outcome<Long>>> calls = propose(hosts.node(old));
+    end(calls.get(0));
+
+    hosts.close(old);
+
+    assertThat(ThreeHosts.IDS).as("without any waiting").anyMatch(id -> hosts.node(id).isLeader());
+    assertThat(calls).noneMatch(call -> end(call) instanceof Outcome.Unknown);
+    await().untilAsserted(() -> assertThat(hosts.events(old)).endsWith("does not serve", "lost"));
+    assertThat(end(hosts.node(old).admin().transfer()))
+        .isInstanceOfSatisfying(
+            TransferOutcome.Refused.class,
+            no -> assertThat(no.reason()).isEqualTo(TransferOutcome.Reason.NOT_SERVED));
+  }
+
+  @Test
+  void aLeaderThatReachesNobodyIsClosedAllTheSame() {
+    NodeId old = hosts.leader();
+    hosts.network.isolate(old);
+    CompletableFuture<Outcome<Long>> call = hosts.node(old).propose("never committed");
+
+    assertThat(hosts.node(old).close(Duration.ofSeconds(10))).isTrue();
+
+    assertThat(end(call)).isNotInstanceOf(Committed.class);
+  }
+}

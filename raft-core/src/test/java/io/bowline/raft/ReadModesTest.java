@@ -1,0 +1,151 @@
+package io.bowline.raft;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.model.ConfigException;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Outcome.Committed;
+import io.bowline.raft.model.Outcome.NotCommitted;
+import io.bowline.raft.model.Reach;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Each read mode and the watch, at the nodes of a group that runs on threads. */
+class ReadModesTest {
+  private ThreeHosts hosts;
+
+  @BeforeEach
+  void open(@TempDir Path directory) throws RaftException {
+    hosts = new ThreeHosts(directory, (id, host) -> {});
+    hosts.commit("first");
+    hosts.assertEqual();
+  }
+
+  @AfterEach
+  void close() {
+    hosts.close();
+  }
+
+  private static <T> T end(CompletableFuture<T> call) {
+    return call.orTimeout(20, SECONDS).join();
+  }
+
+  private Committed<Long> write() {
+    return await()
+        .until(
+            () ->
+                Optional.of(end(hosts.node(hosts.leader()).propose("more")))
+                    .filter(Committed.class::isInstance),
+            Optional::isPresent)
+        .map(outcome -> (Committed<Long>) outcome)
+        .orElseThrow();
+  }
+
+  private static Refusal refusal(CompletableFuture<? extends Outcome<?>> call) {
+    Outcome<?> outcome = end(call);
+    assertThat(outcome).isInstanceOf(NotCommitted.class);
+    return ((NotCommitted<?>) outcome).refusal();
+  }
+
+  private static long answer(CompletableFuture<Outcome<Long>> call) {
+    Outcome<Long> outcome = end(call);
+    assertThat(outcome).isInstanceOf(Committed.class);
+    return ((Committed<Long>) outcome).reply();
+  }
+
+  @Test
+  void aFollowerSeesTheWriteThatWasJustAcknowledged() {
+    RaftNode<String, Long> follower = hosts.node(hosts.follower());
+
+    for (int i = 0; i < 5; i++) {
+      assertThat(write().reply()).isEqualTo(answer(follower.read("", ReadMode.anyMember())));
+      Committed<Long> written = write();
+      assertThat(answer(follower.read("", ReadMode.atLeast(written)))).isEqualTo(written.reply());
+    }
+    assertThat(refusal(follower.read("", ReadMode.linearizable())))
+        .isEqualTo(new Refusal.NotLeader());
+  }
+
+  @Test
+  void aFollowerThatIsCutOffAnswersOnlyWhatItCanPromise() {
+    NodeId cut = hosts.follower();
+    RaftNode<String, Long> node = hosts.node(cut);
+    Committed<Long> before = write();
+    assertThat(answer(node.read("", ReadMode.anyMember()))).isEqualTo(before.reply());
+    hosts.network.isolate(cut);
+    Committed<Long> after = write();
+
+    CompletableFuture<Outcome<Long>> ahead = node.read("", ReadMode.atLeast(after));
+
+    assertThat(answer(node.read("", ReadMode.atLeast(before)))).isEqualTo(before.reply());
+    assertThat(answer(node.read("", ReadMode.atMostOld(Duration.ofHours(1)))))
+        .isEqualTo(before.reply());
+    assertThat(ahead).as("it holds up no other read").isNotDone();
+    assertThat(refusal(node.read("", ReadMode.anyMember())))
+        .isInstanceOf(Refusal.Unconfirmed.class);
+    assertThat(refusal(node.read("", ReadMode.atMostOld(ThreeHosts.ELECTION_TIMEOUT.dividedBy(2)))))
+        .isInstanceOf(Refusal.Unconfirmed.class);
+    assertThat(refusal(ahead)).isEqualTo(new Refusal.NotYet(after.index(), before.index()));
+  }
+
+  @Test
+  void aLeaseNeedsItsSetting() {
+    RaftNode<String, Long> leader = hosts.node(hosts.leader());
+    assertThat(refusal(leader.read("", ReadMode.lease())).toString()).contains("leaseBound=0");
+    GroupSettings usual = GroupSettings.defaults();
+
+    end(
+        leader
+            .admin()
+            .set(new GroupSettings(usual.sessionLifetimeNanos(), 10, 10, 200_000_000, 1)));
+
+    assertThat(write().reply()).isEqualTo(answer(leader.read("", ReadMode.lease())));
+  }
+
+  @Test
+  void badInputIsNamed() {
+    Committed<Long> written = write();
+    FoundingId other = new FoundingId(1, 2);
+    RaftNode<String, Long> leader = hosts.node(hosts.leader());
+
+    assertThat(refusal(leader.read("", new ReadMode.AtLeast(other, 1))))
+        .isEqualTo(new Refusal.OtherFounding(other, written.founding()));
+    assertThat(refusal(leader.watch(-1, Reach.MAJORITY)).toString()).contains("index=-1");
+    assertThatThrownBy(() -> ReadMode.atMostOld(Duration.ZERO)).hasMessageContaining("age=PT0S");
+    assertThatThrownBy(() -> ReadMode.atMostOld(Duration.ofSeconds(-1)))
+        .isInstanceOf(ConfigException.class);
+    assertThatThrownBy(() -> new ReadMode.AtLeast(other, -1)).hasMessageContaining("index=-1");
+  }
+
+  @Test
+  void aWatchWaitsForAMajorityOrForAllVoters() {
+    RaftNode<String, Long> leader = hosts.node(hosts.leader());
+    NodeId late = hosts.follower();
+    hosts.network.isolate(late);
+    Committed<Long> written = write();
+
+    CompletableFuture<Outcome<Long>> all = leader.watch(written.index(), Reach.ALL_VOTERS);
+
+    assertThat(answer(leader.watch(written.index(), Reach.MAJORITY))).isEqualTo(written.index());
+    assertThat(all).isNotDone();
+    hosts.network.heal();
+    assertThat(answer(all)).isEqualTo(written.index());
+    assertThat(hosts.machine(late).query("")).isEqualTo(written.reply());
+    assertThat(refusal(hosts.node(late).watch(1, Reach.MAJORITY)))
+        .isEqualTo(new Refusal.NotLeader());
+  }
+}

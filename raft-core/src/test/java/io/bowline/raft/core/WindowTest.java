@@ -1,0 +1,70 @@
+package io.bowline.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.NodeId;
+import java.util.ArrayDeque;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A window over a line with an endless queue, which entries and heartbeats share. */
+class WindowTest {
+  private static final long MILLI = 1_000_000;
+  private static final CoreConfig CONFIG =
+      new CoreConfig(
+          NodeId.of("n1"),
+          new Incarnation(0, 1),
+          100 * MILLI,
+          1_000 * MILLI,
+          16 << 20,
+          64,
+          256 << 10,
+          1,
+          1,
+          true,
+          true);
+
+  /** A heartbeat has no bytes. */
+  private record Sent(long at, long bytes, long answeredAt) {}
+
+  @ParameterizedTest
+  @CsvSource({"250, 1", "1250, 1", "1250, 100", "12500, 50", "125000, 20"})
+  void itFillsTheLineAndKeepsItsQueueShort(long bytesPerMilli, long roundTripMillis) {
+    Window window = new Window();
+    ArrayDeque<Sent> line = new ArrayDeque<>();
+    long freeAt = 0;
+    long inflight = 0;
+    long carried = 0;
+    long contact = 0;
+    long longest = 0;
+
+    for (long now = 0; now < 30_000 * MILLI; now += MILLI) {
+      while (!line.isEmpty() && line.element().answeredAt() <= now) {
+        Sent next = line.remove();
+        if (next.bytes() == 0) {
+          window.roundTrip(next.at(), now, CONFIG);
+          contact = next.at();
+        } else {
+          window.answered(inflight, next.bytes(), now - contact, CONFIG);
+          inflight -= next.bytes();
+          carried += next.bytes();
+        }
+      }
+      longest = Math.max(longest, now - contact);
+      freeAt = Math.max(freeAt, now);
+      if (now % CONFIG.heartbeatNanos() == 0) {
+        line.add(new Sent(now, 0, freeAt + roundTripMillis * MILLI));
+      }
+      while (inflight < Math.min(window.bytes(), CONFIG.maxInflightBytes())) {
+        long bytes = Math.min(CONFIG.maxBatchBytes(), window.bytes() - inflight);
+        freeAt += bytes * MILLI / bytesPerMilli;
+        line.add(new Sent(now, bytes, freeAt + roundTripMillis * MILLI));
+        inflight += bytes;
+      }
+    }
+
+    assertThat(longest).as("without an answer").isLessThan(CONFIG.electionTimeoutNanos());
+    assertThat(carried).isGreaterThan(bytesPerMilli * 30_000 * 8 / 10);
+  }
+}
