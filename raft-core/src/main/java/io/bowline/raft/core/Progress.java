@@ -42,7 +42,7 @@ final class Progress {
   /** What is sent and not answered. */
   private final Backlog inflight = new Backlog();
 
-  private Window window = new Window();
+  private SendWindow window = new SendWindow();
   private long windowMovedAt;
 
   /** Grows with each window that is lost, until it matches something. */
@@ -98,7 +98,7 @@ final class Progress {
     patience.begin();
     round = 0;
     wellSince = now;
-    window = new Window();
+    window = new SendWindow();
     answeredOrOpenedAt = now;
     asked = 0;
     snapshot.interrupted();
@@ -147,11 +147,11 @@ final class Progress {
 
   /** How many bytes the next message may have. */
   long room(CoreConfig config) {
-    long allowed = Math.min(config.maxInflightBytes(), window.bytes());
-    return Math.min(config.maxBatchBytes(), allowed - inflight.bytes());
+    long allowed = Math.min(config.maxBatchBytes(), config.maxInflightBytes() - inflight.bytes());
+    return Math.min(allowed, window.room(inflight.bytes()));
   }
 
-  Window window() {
+  SendWindow window() {
     return window;
   }
 

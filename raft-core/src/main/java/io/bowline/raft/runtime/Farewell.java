@@ -5,7 +5,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 
 /**
- * What a leader does before it is closed (protocol 28): it says that it does not serve, hands over,
+ * The last steps of a leader that is closed (protocol 28): it says that it does not serve, hands over,
  * and follows its successor until its own callers are answered. Nothing of that takes longer than
  * an election timeout and a quarter.
  */

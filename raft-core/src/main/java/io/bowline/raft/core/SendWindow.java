@@ -8,7 +8,7 @@ package io.bowline.raft.core;
  * <p>Without it: 16 MiB stand in the queue of a line of 10 Mbit/s. Each heartbeat waits behind them
  * for 13 s, and the follower that was catching up campaigns.
  */
-final class Window {
+final class SendWindow {
   private static final long LEAST_BYTES = 64 << 10;
 
   private long bytes = LEAST_BYTES;
@@ -23,6 +23,11 @@ final class Window {
 
   long bytes() {
     return bytes;
+  }
+
+  /** For the next message; one that took all would leave the line idle until it is answered. */
+  long room(long inflight) {
+    return Math.min(bytes / 2, bytes - inflight);
   }
 
   private static long tolerated(CoreConfig config) {

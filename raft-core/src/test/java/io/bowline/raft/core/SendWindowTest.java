@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A window over a line with an endless queue, which entries and heartbeats share. */
-class WindowTest {
+class SendWindowTest {
   private static final long MILLI = 1_000_000;
   private static final CoreConfig CONFIG =
       new CoreConfig(
@@ -31,7 +31,7 @@ class WindowTest {
   @ParameterizedTest
   @CsvSource({"250, 1", "1250, 1", "1250, 100", "12500, 50", "125000, 20"})
   void itFillsTheLineAndKeepsItsQueueShort(long bytesPerMilli, long roundTripMillis) {
-    Window window = new Window();
+    SendWindow window = new SendWindow();
     ArrayDeque<Sent> line = new ArrayDeque<>();
     long freeAt = 0;
     long inflight = 0;
@@ -57,7 +57,7 @@ class WindowTest {
         line.add(new Sent(now, 0, freeAt + roundTripMillis * MILLI));
       }
       while (inflight < Math.min(window.bytes(), CONFIG.maxInflightBytes())) {
-        long bytes = Math.min(CONFIG.maxBatchBytes(), window.bytes() - inflight);
+        long bytes = Math.min(CONFIG.maxBatchBytes(), window.room(inflight));
         freeAt += bytes * MILLI / bytesPerMilli;
         line.add(new Sent(now, bytes, freeAt + roundTripMillis * MILLI));
         inflight += bytes;
