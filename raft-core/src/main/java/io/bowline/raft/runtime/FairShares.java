@@ -26,13 +26,13 @@ final class FairShares {
   private static final Object THIS_NODE = new Object();
 
   /**
-   * What a node holds, the calls that are judged included.
+   * The calls and bytes that a node holds, those that are judged included.
    *
    * @param waitNanos for how long the state machine has work
    */
   record Load(int proposals, int reads, long bytes, int inMailbox, long waitNanos) {}
 
-  /** What one caller holds. */
+  /** One caller's part of them. */
   private static final class Holder {
     final Map<Object, Holder> among;
     final Object caller;
@@ -50,7 +50,7 @@ final class FairShares {
     }
   }
 
-  /** Who holds a call: its connection, its session, or both. */
+  /** The holders of a call: its connection, its session, or both. */
   final class Charge {
     private final List<Holder> to;
 

@@ -5,9 +5,9 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 
 /**
- * The last steps of a leader that is closed (protocol 28): it says that it does not serve, hands over,
- * and follows its successor until its own callers are answered. Nothing of that takes longer than
- * an election timeout and a quarter.
+ * The last steps of a leader that is closed (protocol 28): it says that it does not serve, hands
+ * over, and follows its successor until its own callers are answered. Nothing of that takes longer
+ * than an election timeout and a quarter.
  */
 final class Farewell {
   private final NodeStages stages;
