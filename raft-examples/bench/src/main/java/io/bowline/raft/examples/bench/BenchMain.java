@@ -28,7 +28,8 @@ import picocli.CommandLine.Option;
       Kills.class,
       RollingRestarts.class,
       Terms.class,
-      StoppedFollower.class
+      StoppedFollower.class,
+      ReadModes.class
     },
     description = "Measures a cluster of processes on this machine.")
 final class BenchMain implements Callable<Integer> {

@@ -115,8 +115,9 @@ final class OpenLoop implements AutoCloseable {
     }
     bounds.hold(
         failed.sum() == 0, failed.sum() + " of " + sent.sum() + " calls failed" + lastFailure);
+    // one that failed may have been applied
     bounds.hold(
-        applied == acknowledged.sum() && applied == distinct,
+        distinct == acknowledged.sum() && applied >= distinct && applied <= sent.sum(),
         "nothing is lost or doubled: "
             + acknowledged.sum()
             + " acknowledged, "

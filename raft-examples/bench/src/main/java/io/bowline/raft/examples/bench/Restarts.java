@@ -14,7 +14,7 @@ final class Restarts {
    * touch of memory within a collection.
    */
   private static final String FLAGS =
-      "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms192m -Xmx192m -Xmn16m -XX:+AlwaysPreTouch -XX:MetaspaceSize=256m -Dbowline.log=INFO";
+      "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms384m -Xmx384m -Xmn16m -XX:+AlwaysPreTouch -XX:MetaspaceSize=256m -Dbowline.log=INFO";
 
   @Option(names = "--directory", defaultValue = "target/restarts", description = "Data and logs.")
   Path directory = Path.of("target", "restarts");

@@ -1,0 +1,170 @@
+package io.bowline.raft.examples.bench;
+
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Shows what each mode of reading costs, beside writes, in a group with leases. */
+@Command(
+    name = "reads",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    description = "Measures writes and each read mode in short windows that take turns.")
+final class ReadModes implements Callable<Integer> {
+  private static final double LEASE_P50 = 0.7;
+  private static final double SPREAD_CPU = 1.3;
+  private static final long LEASE_MILLIS = 1_000;
+  private static final Duration AGE = Duration.ofMillis(100);
+  private static final byte[] COMMAND = new byte[32];
+  private static final byte[] QUERY = new byte[0];
+
+  @Option(names = "--directory", defaultValue = "target/reads", description = "Data and logs.")
+  Path directory = Path.of("target", "reads");
+
+  @Option(names = "--outstanding", split = ",", defaultValue = "1,64,1024")
+  List<Integer> outstanding = List.of();
+
+  @Option(
+      names = "--spread",
+      defaultValue = "64",
+      description = "Outstanding of each of the three clients that read at once.")
+  int spread;
+
+  @Option(names = "--seconds", defaultValue = "0.6", description = "Of each window.")
+  double seconds;
+
+  @Option(names = "--rounds", defaultValue = "7", description = "Windows of each row.")
+  int rounds;
+
+  @Option(names = "--warmup-rounds", defaultValue = "5", description = "Rounds that do not count.")
+  int warmupRounds;
+
+  @Option(names = "--jvm", split = " ", defaultValue = "-Xmx1g", description = "The servers'.")
+  List<String> jvm = List.of();
+
+  private final List<Series> table = new ArrayList<>();
+  private final List<Consumer<Bounds>> checks = new ArrayList<>();
+  private final List<RaftClient<byte[], Long>> clients = new ArrayList<>();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    List<String> flags = new ArrayList<>(jvm);
+    flags.add(BenchNode.leaseFlag(LEASE_MILLIS));
+    Bounds bounds = new Bounds();
+    try (BenchCluster cluster = new BenchCluster(directory, 3, flags);
+        GrpcClientTransport transport = GrpcClientTransport.create()) {
+      Outcome<Long> first = cluster.client.submitAndWait(COMMAND);
+      if (!(first instanceof Outcome.Committed<Long> written)) {
+        throw new IOException("the first write failed: " + first);
+      }
+      long term = cluster.term();
+      int leader = cluster.leader();
+      IntFunction<RaftClient<byte[], Long>> behindLeader =
+          by -> open(cluster, transport, (leader + by) % 3);
+      planModes(cluster.client, behindLeader.apply(1), ReadMode.atLeast(written));
+      planSpread(behindLeader);
+      measure(cluster);
+      clients.forEach(RaftClient::close);
+      System.out.println(
+          "| call | outstanding | op/s | p50 ms | p99 ms | servers' CPU us/op |\n|---|---|---|---|---|---|");
+      table.forEach(series -> System.out.println(series.row()));
+      bounds.atMost("changes of term", (double) (cluster.term() - term), 0);
+    }
+    checks.forEach(check -> check.accept(bounds));
+    return bounds.exitCode();
+  }
+
+  private RaftClient<byte[], Long> open(
+      BenchCluster cluster, GrpcClientTransport transport, int near) {
+    RaftClient<byte[], Long> client =
+        cluster.clients().transport(transport).readFrom(cluster.nodes.addresses().get(near)).open();
+    clients.add(client);
+    return client;
+  }
+
+  private void planModes(
+      RaftClient<byte[], Long> atLeader, RaftClient<byte[], Long> atFollower, ReadMode atLeast) {
+    for (int n : outstanding) {
+      add("write 32 B", n, List.of(() -> atLeader.submit(COMMAND)));
+      Series index = add("`linearizable`", n, List.of(read(atLeader, ReadMode.linearizable())));
+      Series lease = add("`lease`", n, List.of(read(atLeader, ReadMode.lease())));
+      add("`anyMember` at a follower", n, List.of(read(atFollower, ReadMode.anyMember())));
+      add("`atLeast` at a follower", n, List.of(read(atFollower, atLeast)));
+      add(
+          "`atMostOld` " + AGE.toMillis() + " ms at a follower",
+          n,
+          List.of(read(atFollower, ReadMode.atMostOld(AGE))));
+      String what = " of lease / linearizable, " + n + " outstanding";
+      checks.add(
+          n == 1
+              ? bounds ->
+                  bounds.atMost(
+                      "p50" + what, lease.over(index, Series.Window::p50Micros), LEASE_P50)
+              : bounds ->
+                  bounds.atLeast("op/s" + what, lease.over(index, Series.Window::perSecond), 1));
+    }
+  }
+
+  private void planSpread(IntFunction<RaftClient<byte[], Long>> behindLeader) {
+    Series together =
+        add(
+            "`anyMember`, all at the leader",
+            spread,
+            Stream.of(0, 0, 0)
+                .map(by -> read(behindLeader.apply(by), ReadMode.anyMember()))
+                .toList());
+    Series apart =
+        add(
+            "`anyMember`, one at each node",
+            spread,
+            Stream.of(0, 1, 2)
+                .map(by -> read(behindLeader.apply(by), ReadMode.anyMember()))
+                .toList());
+    checks.add(
+        bounds ->
+            bounds.atMost(
+                "servers' CPU a read, one at each node / all at the leader",
+                apart.over(together, Series.Window::cpuMicros),
+                SPREAD_CPU));
+  }
+
+  private static Series.Call read(RaftClient<byte[], Long> client, ReadMode mode) {
+    return () -> client.query(QUERY, mode);
+  }
+
+  private Series add(String name, int each, List<Series.Call> calls) {
+    Series series = new Series(name, each, calls);
+    table.add(series);
+    return series;
+  }
+
+  /** Forwards and backwards in turn: no row always comes behind the same one. */
+  private void measure(BenchCluster cluster) throws IOException {
+    List<Series> order = new ArrayList<>(table);
+    for (int round = 1; round <= warmupRounds + rounds; round++) {
+      System.out.printf(
+          "round %d of %d%s%n",
+          round, warmupRounds + rounds, round <= warmupRounds ? ", to warm up" : "");
+      for (Series series : order) {
+        series.measure(cluster, seconds);
+      }
+      if (round == warmupRounds) {
+        table.forEach(Series::forget);
+      }
+      Collections.reverse(order);
+    }
+  }
+}
