@@ -31,15 +31,17 @@ final class Entrance {
     for (Proposal proposal : proposals) {
       bytes += proposal.payloadBytes();
     }
-    return taken(mailbox.offer(new Mailbox.Proposals(proposals, bytes)), lent);
+    return taken(mailbox.offer(new Mailbox.Proposals(proposals, bytes)), lent, List.of());
   }
 
   @Nullable Refusal read(List<? extends Query> queries, boolean lent) {
+    Mailbox.Queries all = new Mailbox.Queries(queries);
     Refusal refusal = closed.get();
-    return refusal != null ? refusal : taken(mailbox.offer(new Mailbox.Queries(queries)), lent);
+    return refusal != null ? refusal : taken(mailbox.offer(all), lent, queries);
   }
 
-  private @Nullable Refusal taken(@Nullable Refusal refusal, boolean lent) {
+  private @Nullable Refusal taken(
+      @Nullable Refusal refusal, boolean lent, List<? extends Query> queries) {
     if (refusal == null) {
       if (lent) {
         loop.wakeBorrowing();
@@ -48,7 +50,10 @@ final class Entrance {
       }
       return null;
     }
-    // A node that does not lead has no need to say that it is full.
-    return reports.view().role() == NodeRole.LEADER ? refusal : new Refusal.NotLeader();
+    // A node that does not lead has no need to say that it is full, unless it would serve them.
+    boolean servesThem =
+        reports.view().role() == NodeRole.LEADER
+            || queries.stream().anyMatch(query -> !query.mode.needsLeader());
+    return servesThem ? refusal : new Refusal.NotLeader();
   }
 }
