@@ -5,6 +5,7 @@ import io.bowline.raft.model.Member.Role;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.testkit.checks.History;
+import io.bowline.raft.testkit.checks.Majorities;
 import io.bowline.raft.testkit.checks.ProtocolChecks;
 import io.bowline.raft.testkit.checks.Service;
 import io.bowline.raft.testkit.cluster.AtRest;
@@ -14,6 +15,7 @@ import io.bowline.raft.testkit.cluster.Errand;
 import io.bowline.raft.testkit.cluster.LivenessBound;
 import io.bowline.raft.testkit.cluster.NodeMark;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
+import io.bowline.raft.testkit.cluster.Transfers;
 import io.bowline.raft.testkit.faults.Nemesis;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Served;
@@ -41,6 +43,9 @@ public final class SimulatedRun {
 
   /** So many calls that are asked behind the healing must be answered. */
   private static final int FRESH_CALLS = 3;
+
+  /** So often an operator asks for a transfer when everything is healed. */
+  private static final int TRANSFERS = 5;
 
   /** On so many seeds one history of the clients is searched without a look into the nodes. */
   private static final int ONE_IN = 10;
@@ -268,7 +273,43 @@ public final class SimulatedRun {
     if (broken.isEmpty() && cluster.operators().haveWorked()) {
       changeAtRest();
     }
+    if (broken.isEmpty() && plan.areas().contains(FaultArea.OPERATOR)) {
+      transferAtRest(simulation.random("last transfer"));
+    }
+    await(
+        "yield to whom it prefers",
+        () -> !cluster.operators().transfers().leaderWouldYieldTo(core()) && isAtRest());
     core().forEach(slot -> cluster.node(slot).requireWhole());
+  }
+
+  /** In one run of four: whatever was begun and given up before, each voter can take over. */
+  private void transferAtRest(Prng random) {
+    Membership members = cluster.protocol().members().committed();
+    if (members == null || random.nextInt(4) > 0) {
+      return;
+    }
+    List<Integer> voters =
+        Majorities.incoming(members).stream()
+            .map(voter -> cluster.slot(voter.id()))
+            .filter(core()::contains)
+            .toList();
+    int successor = voters.get(random.nextInt(voters.size()));
+    // messages that were on their way for long may spoil an attempt
+    for (int attempt = 0; attempt < TRANSFERS && cluster.leaderSlot() != successor; attempt++) {
+      Transfers.Transfer asked =
+          cluster.operators().transfers().ask(cluster.leaderSlot(), cluster.id(successor));
+      await("answer " + asked, () -> asked == null || asked.isEnded());
+      if (cluster.leaderSlot() != successor) {
+        simulation.runUntil(simulation.now() + 2 * cluster.calm().patienceNanos());
+      }
+    }
+    if (cluster.leaderSlot() != successor) {
+      throw simulation.failure(
+          "LIVENESS", cluster.id(successor) + " does not lead after " + TRANSFERS + " transfers");
+    }
+    await(
+        "rest behind a transfer",
+        () -> cluster.protocol().committedTerm() == simulation.marks().newestTerm && isAtRest());
   }
 
   /** A leader that has gone by one of them has its successor, too. */

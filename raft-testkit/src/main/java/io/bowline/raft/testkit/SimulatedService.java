@@ -4,6 +4,8 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.testkit.checks.Call;
 import io.bowline.raft.testkit.checks.History;
 import io.bowline.raft.testkit.checks.Service;
 import io.bowline.raft.testkit.cluster.ClientSettings;
@@ -16,6 +18,7 @@ import io.bowline.raft.testkit.simulation.Life;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +36,7 @@ public final class SimulatedService<C, R> {
       Life life,
       long timeoutNanos,
       Function<C, CompletableFuture<Outcome<R>>> commands,
-      Function<C, CompletableFuture<Outcome<R>>> queries) {}
+      BiFunction<C, ReadMode, CompletableFuture<Outcome<R>>> queries) {}
 
   private final SimulatedCluster cluster;
   private final Service<C, R> service;
@@ -77,12 +80,17 @@ public final class SimulatedService<C, R> {
 
   /** Reads, and waits for the outcome, whichever it is. */
   public Outcome<R> tryToRead(C query) {
-    return outcome(ask(new Request<>(query, true)));
+    return tryToRead(query, ReadMode.linearizable());
+  }
+
+  /** The same in that mode. */
+  public Outcome<R> tryToRead(C query, ReadMode mode) {
+    return outcome(ask(new Request<>(query, true), mode));
   }
 
   /** Begins to write and does not wait; the call goes on while time passes in the cluster. */
   public CompletableFuture<Outcome<R>> submit(C command) {
-    return ask(new Request<>(command, false));
+    return ask(new Request<>(command, false), ReadMode.linearizable());
   }
 
   /**
@@ -119,7 +127,7 @@ public final class SimulatedService<C, R> {
     return call.join();
   }
 
-  private CompletableFuture<Outcome<R>> ask(Request<C> request) {
+  private CompletableFuture<Outcome<R>> ask(Request<C> request, ReadMode mode) {
     Way<C, R> way = asked == null ? client() : node(asked);
     History<C, R> history = service.history();
     CompletableFuture<Outcome<R>> told = new CompletableFuture<>();
@@ -128,10 +136,12 @@ public final class SimulatedService<C, R> {
         .run(
             () -> {
               long serial = history.calls().size() + 1L;
-              History.Call<C> call = history.invoked(way.slot, request, serial);
+              Call<C> call = history.invoked(way.slot, request, serial, mode);
               call.endsWithin(way.timeoutNanos);
-              var how = request.query() ? way.queries : way.commands;
-              CompletableFuture<Outcome<R>> future = how.apply(request.value());
+              CompletableFuture<Outcome<R>> future =
+                  request.query()
+                      ? way.queries.apply(request.value(), mode)
+                      : way.commands.apply(request.value());
               history.sent(call);
               var unused =
                   future.whenComplete(

@@ -1,11 +1,11 @@
 package io.bowline.raft.testkit;
 
-import io.bowline.raft.model.FoundingId;
-
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.testkit.checks.Call;
 import io.bowline.raft.testkit.checks.GhostLog;
 import io.bowline.raft.testkit.checks.History;
 import io.bowline.raft.testkit.checks.Service;
@@ -105,7 +105,7 @@ class MutatedHistoriesSimTest {
     SimulatedRun run = new SimulatedRun(plan, RunObserver.NONE);
     run.play();
     List<Seen> seen = new ArrayList<>();
-    for (History.Call<?> call : run.cluster().history().calls()) {
+    for (Call<?> call : run.cluster().history().calls()) {
       if (call.reply() instanceof LedgerAnswer reply && call.value() instanceof LedgerOp op) {
         Request<LedgerOp> request = new Request<>(op, call.isQuery());
         seen.add(
@@ -266,8 +266,9 @@ class MutatedHistoriesSimTest {
     for (int i = 0; i < said.size(); i++) {
       long serial = i + 1L;
       Seen seen = said.get(i);
-      Outcome<LedgerAnswer> outcome = new Outcome.Committed<>(new FoundingId(0, 0), seen.index(), seen.reply());
-      AtomicReference<History.Call<LedgerOp>> call = new AtomicReference<>();
+      Outcome<LedgerAnswer> outcome =
+          new Outcome.Committed<>(new FoundingId(0, 0), seen.index(), seen.reply());
+      AtomicReference<Call<LedgerOp>> call = new AtomicReference<>();
       moments.add(
           new Moment(
               seen.asked(), () -> call.set(history.invoked(seen.slot(), seen.request(), serial))));

@@ -1,12 +1,12 @@
 package io.bowline.raft.testkit;
 
-import io.bowline.raft.model.FoundingId;
-
 import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.testkit.checks.Call;
 import io.bowline.raft.testkit.checks.ClientHistory;
 import io.bowline.raft.testkit.checks.DurableGhost;
 import io.bowline.raft.testkit.checks.GhostLog;
@@ -159,21 +159,21 @@ class RunChecksTest {
     service.ghost().applied(0, new GhostLog.Applied(index, 1, 1, 1, 1), FIRST, AFTER_FIRST);
   }
 
-  private History.Call<LedgerOp> command() {
+  private Call<LedgerOp> command() {
     return history.invoked(3, new Request<>(FIRST, false), 1);
   }
 
-  private History.Call<LedgerOp> query() {
+  private Call<LedgerOp> query() {
     return history.invoked(4, new Request<>(ASK, true), 9);
   }
 
-  private void answer(History.Call<LedgerOp> call, long index, LedgerAnswer reply) {
+  private void answer(Call<LedgerOp> call, long index, LedgerAnswer reply) {
     history.returned(call, new Outcome.Committed<>(new FoundingId(0, 0), index, reply), null);
   }
 
   @Test
   void aCallThatEndsTwiceOrWithAnExceptionIsSeen() {
-    History.Call<LedgerOp> call = query();
+    Call<LedgerOp> call = query();
 
     assertSeen(
         "THREE_OUTCOMES", () -> history.returned(call, null, new IllegalStateException("no")));
@@ -184,10 +184,10 @@ class RunChecksTest {
   @Test
   void aQueryOfBeforeWhatWasAcknowledgedIsSeen() {
     applyFirstAt(5);
-    History.Call<LedgerOp> early = query();
+    Call<LedgerOp> early = query();
     answer(command(), 5, AFTER_FIRST);
-    History.Call<LedgerOp> late = query();
-    History.Call<LedgerOp> later = query();
+    Call<LedgerOp> late = query();
+    Call<LedgerOp> later = query();
 
     answer(early, 4, LedgerAnswer.EMPTY); // asked before: it may be answered so
     assertSeen("LINEARIZABLE", () -> answer(late, 4, LedgerAnswer.EMPTY));
@@ -206,7 +206,7 @@ class RunChecksTest {
   void aCommandBeforeWhatWasAcknowledgedBeforeItIsSeen() {
     applyFirstAt(5);
     answer(query(), 7, AFTER_FIRST);
-    History.Call<LedgerOp> asked = command();
+    Call<LedgerOp> asked = command();
 
     assertSeen("LINEARIZABLE", () -> answer(asked, 5, AFTER_FIRST));
   }

@@ -3,8 +3,10 @@ package io.bowline.raft.testkit.campaign;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.checks.CallMark;
 import io.bowline.raft.testkit.checks.ElectionMark;
+import io.bowline.raft.testkit.checks.HandOverMark;
 import io.bowline.raft.testkit.checks.LogMark;
 import io.bowline.raft.testkit.checks.MemberMark;
+import io.bowline.raft.testkit.checks.ReadMark;
 import io.bowline.raft.testkit.checks.ReplicationMark;
 import io.bowline.raft.testkit.checks.SnapshotMark;
 import io.bowline.raft.testkit.cluster.NodeMark;
@@ -34,6 +36,8 @@ final class DemandedMarks {
               LimitMark.values(),
               NodeMark.values(),
               MemberMark.values(),
+              ReadMark.values(),
+              HandOverMark.values(),
               FaultMark.values())
           .flatMap(Stream::of)
           .toList();

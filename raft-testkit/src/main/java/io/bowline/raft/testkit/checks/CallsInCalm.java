@@ -10,6 +10,8 @@ public interface CallsInCalm {
     WRITE,
     LARGE_WRITE,
     READ,
+    /** In a mode that needs no leader. */
+    READ_NEARBY,
     OPENING,
     WRITE_IN_SESSION,
     REPEATED

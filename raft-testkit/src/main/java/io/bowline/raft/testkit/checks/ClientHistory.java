@@ -34,11 +34,14 @@ public final class ClientHistory {
     }
   }
 
-  /** Refusals had no effect, so they are left out; a call without an answer may have had one. */
+  /**
+   * Refusals had no effect and stale reads promise no order, so they are left out; a call without
+   * an answer may have had an effect.
+   */
   static <C, R> List<Operation<Request<C>, R>> operations(Service<C, R> service) {
     List<Operation<Request<C>, R>> operations = new ArrayList<>();
-    for (History.Call<C> call : service.history().calls()) {
-      if (call.state() != History.State.REFUSED) {
+    for (Call<C> call : service.history().calls()) {
+      if (call.state() != History.State.REFUSED && !call.mayBeStale) {
         operations.add(operation(service, call));
       }
     }
@@ -46,8 +49,7 @@ public final class ClientHistory {
   }
 
   @SuppressWarnings("unchecked") // only replies of this service are kept
-  private static <C, R> Operation<Request<C>, R> operation(
-      Service<C, R> service, History.Call<C> call) {
+  private static <C, R> Operation<Request<C>, R> operation(Service<C, R> service, Call<C> call) {
     @Nullable R reply = (R) call.reply();
     long returned = reply == null ? Operation.NEVER : call.answered();
     long hint = call.isQuery() ? 2 * call.index() + 1 : 2 * service.ghost().indexOf(call.serial());

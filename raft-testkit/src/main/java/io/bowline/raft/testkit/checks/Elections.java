@@ -52,6 +52,10 @@ final class Elections {
     lives[slot]++;
   }
 
+  long startedAt(int slot) {
+    return startedAt[slot];
+  }
+
   int lives(int slot) {
     return lives[slot];
   }

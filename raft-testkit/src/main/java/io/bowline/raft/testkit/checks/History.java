@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.network.LimitMark;
 import io.bowline.raft.testkit.service.ClientCall;
 import io.bowline.raft.testkit.service.Request;
@@ -22,116 +23,6 @@ public final class History<C, R> {
     ABANDONED
   }
 
-  /** One call of a client. */
-  public static final class Call<C> {
-    private final long serial;
-    private final Request<C> request;
-    private final int slot;
-    private final long invoked;
-    private final long acknowledgedBefore;
-    private final long asked;
-    private long answered;
-    private long returned;
-    private long frozenBefore;
-    private long within = Long.MAX_VALUE;
-    private long index;
-    private long bytes;
-    private @Nullable Object reply;
-    private State state = State.PENDING;
-    private long termBefore;
-    private long cutsBefore;
-    private CallsInCalm.@Nullable Asked inCalm;
-
-    private Call(
-        long serial,
-        Request<C> request,
-        int slot,
-        long invoked,
-        long acknowledgedBefore,
-        long asked) {
-      this.serial = serial;
-      this.request = request;
-      this.slot = slot;
-      this.invoked = invoked;
-      this.acknowledgedBefore = acknowledgedBefore;
-      this.asked = asked;
-    }
-
-    Request<C> request() {
-      return request;
-    }
-
-    public long serial() {
-      return serial;
-    }
-
-    public int slot() {
-      return slot;
-    }
-
-    /** Its call's position among all calls and returns. */
-    public long asked() {
-      return asked;
-    }
-
-    /** Its return's; 0 without one. */
-    public long answered() {
-      return answered;
-    }
-
-    public @Nullable Object reply() {
-      return reply;
-    }
-
-    public C value() {
-      return request.value();
-    }
-
-    /** It ends within so long, by the caller's clock; a machine that stands still has none. */
-    public void endsWithin(long nanos) {
-      within = nanos;
-    }
-
-    /** In calm it counts as that. */
-    public void isAsked(CallsInCalm.Kind kind, CallsInCalm.Caller caller) {
-      if (inCalm != null) {
-        inCalm.is(kind, caller);
-      }
-    }
-
-    /** The highest index that had been acknowledged, to anybody, before it was asked. */
-    long acknowledgedBefore() {
-      return acknowledgedBefore;
-    }
-
-    State state() {
-      return state;
-    }
-
-    public boolean isQuery() {
-      return request.query();
-    }
-
-    public long index() {
-      return index;
-    }
-
-    @Override
-    public String toString() {
-      return request
-          + " of client "
-          + slot
-          + ", asked at "
-          + invoked
-          + ", "
-          + state
-          + " at "
-          + returned;
-    }
-  }
-
-  private static final long SLACK_NANOS = 250_000_000L;
-
   /** Of a frame and of a session. */
   private static final long HEADER_BYTES = 92;
 
@@ -140,7 +31,8 @@ public final class History<C, R> {
   private final GhostLog<C, R> ghost;
   private final IndexOrder<C, R> order;
   private final List<Call<C>> calls = new ArrayList<>();
-  private long acknowledged;
+  private final ReadModes modes;
+  private final Watches watches;
   private long bytes;
   private final StoodStill still;
   private long position;
@@ -157,10 +49,12 @@ public final class History<C, R> {
     this.simulation = service.simulation();
     this.service = service;
     this.ghost = service.ghost();
-    this.order = new IndexOrder<>(simulation, ghost);
     this.still = new StoodStill(simulation);
+    this.order = new IndexOrder<>(simulation, ghost, still);
     this.underWay = new CallsUnderWay(simulation);
     this.questions = new Questions<>(service.application());
+    this.modes = new ReadModes(simulation.random("read modes of " + service.group()));
+    this.watches = new Watches(simulation, underWay, still);
   }
 
   /** Holds what is asked in calm to its bounds. */
@@ -230,6 +124,16 @@ public final class History<C, R> {
     return questions;
   }
 
+  /** In which modes they read. */
+  public ReadModes modes() {
+    return modes;
+  }
+
+  /** Those who wait until an index is applied. */
+  public Watches watches() {
+    return watches;
+  }
+
   /** How many calls have no outcome yet. */
   public int pending() {
     return underWay.count();
@@ -256,17 +160,37 @@ public final class History<C, R> {
     return invoked(slot, questions.next(query, random, serial), serial);
   }
 
+  /** The same, and a query in any mode: {@link Call#mode()} says in which. */
+  public Call<C> invokedInAnyMode(int slot, boolean query, Prng random) {
+    long serial = calls.size() + 1L;
+    Request<C> request = questions.next(query, random, serial);
+    return invoked(
+        slot,
+        request,
+        serial,
+        request.query() ? modes.next(order.newest()) : ReadMode.linearizable());
+  }
+
   public Call<C> invoked(int slot, Request<C> request, long serial) {
-    Call<C> call = new Call<>(serial, request, slot, simulation.now(), acknowledged, ++position);
+    return invoked(slot, request, serial, ReadMode.linearizable());
+  }
+
+  /** The same with the mode of a query. */
+  public Call<C> invoked(int slot, Request<C> request, long serial, ReadMode mode) {
+    Call<C> call =
+        new Call<>(serial, request, slot, simulation.now(), order.acknowledged(), ++position);
+    call.mode = mode;
+    call.mayBeStale = mode instanceof ReadMode.AtLeast || mode instanceof ReadMode.AtMostOld;
     call.frozenBefore = still.frozen(slot);
     call.termBefore = simulation.marks().newestTerm;
     call.cutsBefore = simulation.marks().cutsOfAll;
     calls.add(call);
     service.commands().serial(serial);
     underWay.asked();
-    if (calm != null) {
-      call.inCalm =
-          calm.asked(request.query() ? CallsInCalm.Kind.READ : CallsInCalm.Kind.WRITE, slot);
+    if (calm != null && order.canBeServed(mode)) {
+      CallsInCalm.Kind read =
+          mode.needsLeader() ? CallsInCalm.Kind.READ : CallsInCalm.Kind.READ_NEARBY;
+      call.inCalm = calm.asked(request.query() ? read : CallsInCalm.Kind.WRITE, slot);
     }
     return call;
   }
@@ -296,6 +220,7 @@ public final class History<C, R> {
 
   /** The client crashed: nobody waits for its calls any more. */
   public void abandoned(int slot) {
+    watches.abandoned(slot);
     for (Call<C> call : calls) {
       if (call.slot == slot && call.state == State.PENDING) {
         end(call, State.ABANDONED);
@@ -310,6 +235,7 @@ public final class History<C, R> {
 
   /** A call that never ends is late, too: its return would be too late to see that. */
   public void census() {
+    watches.census();
     while (firstPending < calls.size() && calls.get(firstPending).state != State.PENDING) {
       firstPending++;
     }
@@ -322,6 +248,7 @@ public final class History<C, R> {
 
   /** The node on that machine is closed, and all who had asked it were told. */
   public void requireAllTold(int slot) {
+    watches.requireAllTold(slot);
     census();
     for (Call<C> call : calls.subList(firstPending, calls.size())) {
       if (call.state == State.PENDING && call.slot == slot) {
@@ -331,10 +258,8 @@ public final class History<C, R> {
   }
 
   private void requireInTime(Call<C> call) {
-    long took = simulation.now() - call.invoked - (still.frozen(call.slot) - call.frozenBefore);
-    took -= still.clockStood(call.slot, call.invoked);
-    // clocks run up to 5 % slow, timers and stages are late
-    if (call.within != Long.MAX_VALUE && took > call.within + call.within / 10 + SLACK_NANOS) {
+    long took = still.ran(call.slot, call.invoked, call.frozenBefore);
+    if (call.within != Long.MAX_VALUE && StoodStill.isLate(took, call.within)) {
       throw simulation.failure(
           "ENDS_IN_TIME", call + " took " + took / 1e9 + " s of " + call.within / 1e9 + " s");
     }
@@ -359,7 +284,7 @@ public final class History<C, R> {
     if (call.inCalm != null) {
       call.inCalm.ended(outcome);
     }
-    if (calm != null) {
+    if (calm != null && call.mode.needsLeader()) {
       calm.ended(call.slot, call.isQuery(), call.invoked, outcome);
     }
     if (outcome instanceof Outcome.Committed<R> done) {
@@ -367,10 +292,11 @@ public final class History<C, R> {
       call.index = done.index();
       call.reply = done.reply();
       order.require(call, done);
-      acknowledged = Math.max(acknowledged, done.index());
+
     } else if (outcome instanceof Outcome.NotCommitted<R> not) {
       end(call, State.REFUSED);
       LimitMark.refused(simulation.marks(), not.refusal());
+      order.refused(call, not.refusal());
       if (!call.isQuery()) {
         ghost.refused(call.serial);
       }
@@ -391,7 +317,7 @@ public final class History<C, R> {
       String text = call.request.toString();
       simulation.observer().call(call.invoked, call.returned, call.slot, text, state.name());
     }
-    counted += state == State.COMMITTED && call.serial > countedFrom ? 1 : 0;
+    counted += state == State.COMMITTED && !call.mayBeStale && call.serial > countedFrom ? 1 : 0;
     Marks marks = simulation.marks();
     boolean otherTerm = call.termBefore != marks.newestTerm;
     boolean cut = call.cutsBefore != marks.cutsOfAll;

@@ -1,27 +1,92 @@
 package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that answers are linearizable, by the index that each names: commands stand at their own,
- * queries behind all that was acknowledged, to anybody, before they were asked; each answer is the
- * state at its index.
+ * Checks each answer by the index that it names: commands stand at their own, behind all that was
+ * acknowledged, to anybody, before they were asked; a query is the state at its index, and that is
+ * as new as its mode says.
  */
 final class IndexOrder<C, R> {
+  /** No lease lasts longer: it is shorter than its leader's election timeout. */
+  static final long LONGEST_LEASE_NANOS = 2_000_000_000L;
+
   private final Simulation simulation;
   private final GhostLog<C, R> ghost;
+  private final StoodStill still;
 
-  IndexOrder(Simulation simulation, GhostLog<C, R> ghost) {
+  /** The highest index that was acknowledged, from each time on. */
+  private final TreeMap<Long, Long> acknowledged = new TreeMap<>();
+
+  private ReadMode.@Nullable AtLeast newest;
+
+  IndexOrder(Simulation simulation, GhostLog<C, R> ghost, StoodStill still) {
     this.simulation = simulation;
     this.ghost = ghost;
+    this.still = still;
   }
 
-  void require(History.Call<C> call, Outcome.Committed<R> done) {
-    if (call.isQuery()) {
-      requireFresh(call, done);
-      return;
+  /** The highest index that was acknowledged, with its founding; null before the first answer. */
+  ReadMode.@Nullable AtLeast newest() {
+    return newest;
+  }
+
+  long acknowledged() {
+    return newest == null ? 0 : newest.index();
+  }
+
+  /** Whether a group with which nothing is wrong has what that mode waits for. */
+  boolean canBeServed(ReadMode mode) {
+    return !(mode instanceof ReadMode.AtLeast least)
+        || (isHere(least) && least.index() <= acknowledged());
+  }
+
+  private boolean isHere(ReadMode.AtLeast least) {
+    return newest != null && newest.founding().equals(least.founding());
+  }
+
+  void require(Call<C> call, Outcome.Committed<R> done) {
+    if (newest != null && !newest.founding().equals(done.founding())) {
+      throw simulation.failure(
+          "ONE_FOUNDING", call + " is answered " + done + ", others by " + newest.founding());
     }
+    if (call.isQuery()) {
+      requireQuery(call, done);
+    } else {
+      requireCommand(call, done);
+    }
+    if (done.index() > acknowledged()) {
+      newest = new ReadMode.AtLeast(done.founding(), done.index());
+      acknowledged.put(simulation.now(), done.index());
+    }
+  }
+
+  /** What a refusal says of a mode is so. */
+  void refused(Call<C> call, Refusal refusal) {
+    ReadMode.AtLeast least = call.mode() instanceof ReadMode.AtLeast asked ? asked : null;
+    boolean isFalse = false;
+    if (refusal instanceof Refusal.NotYet notYet) {
+      simulation.marks().hit(ReadMark.READ_NOT_YET);
+      isFalse =
+          notYet.applied() >= notYet.index() || (least != null && notYet.index() != least.index());
+    } else if (refusal instanceof Refusal.OtherFounding other && least != null) {
+      simulation.marks().hit(ReadMark.READ_OF_OTHER_FOUNDING);
+      isFalse = other.here().equals(least.founding());
+    }
+    simulation.marks().hitIf(refusal instanceof Refusal.Unconfirmed, ReadMark.READ_UNCONFIRMED);
+    simulation.marks().hitIf(ReadModes.hasNoLeases(refusal), ReadMark.LEASE_READ_WITHOUT_LEASES);
+    if (isFalse) {
+      throw simulation.failure("REFUSAL_IS_TRUE", call + " is refused with " + refusal);
+    }
+  }
+
+  private void requireCommand(Call<C> call, Outcome.Committed<R> done) {
     ghost.acknowledged(call.serial(), done.index(), call.value(), done.reply());
     if (done.index() <= call.acknowledgedBefore()) {
       throw simulation.failure(
@@ -35,8 +100,22 @@ final class IndexOrder<C, R> {
     }
   }
 
-  private void requireFresh(History.Call<C> query, Outcome.Committed<R> done) {
-    if (done.index() < query.acknowledgedBefore()) {
+  private void requireQuery(Call<C> query, Outcome.Committed<R> done) {
+    boolean isStale = done.index() < query.acknowledgedBefore();
+    if (query.mode() instanceof ReadMode.AtLeast least) {
+      if (done.index() < least.index() || !least.founding().equals(done.founding())) {
+        throw simulation.failure("READ_AT_LEAST", query + " was answered " + done);
+      }
+      simulation
+          .marks()
+          .hitIf(least.index() > query.acknowledgedBefore(), ReadMark.READ_WAITED_FOR_ITS_INDEX);
+    } else if (query.mode() instanceof ReadMode.AtMostOld old) {
+      requireYoung(query, old.ageNanos(), done.index());
+      simulation.marks().hitIf(isStale, ReadMark.READ_STALE_WITHIN_ITS_AGE);
+    } else if (isStale && isOutsideTheBound(query)) {
+      query.mayBeStale = true;
+      simulation.marks().hit(ReadMark.LEASE_READ_STALE_BY_A_STOOD_CLOCK);
+    } else if (isStale) {
       throw simulation.failure(
           "LINEARIZABLE",
           query
@@ -49,6 +128,28 @@ final class IndexOrder<C, R> {
     if (!ghost.mayAnswer(done.index(), query.value(), done.reply())) {
       throw simulation.failure(
           "LINEARIZABLE", query + " was answered " + done + ", which is not the state there");
+    }
+  }
+
+  private boolean isOutsideTheBound(Call<C> query) {
+    return query.mode() instanceof ReadMode.Lease
+        && still.mayHaveStoodSince(query.slot(), query.invoked - LONGEST_LEASE_NANOS);
+  }
+
+  /** The age is counted by a node's clock, which may be 5 % slow. */
+  private void requireYoung(Call<C> query, long ageNanos, long index) {
+    long oldest = query.invoked - ageNanos - ageNanos / 16;
+    Map.Entry<Long, Long> then = acknowledged.lowerEntry(oldest);
+    if (then != null && index < then.getValue() && !still.mayHaveStoodSince(query.slot(), oldest)) {
+      throw simulation.failure(
+          "READ_AGE",
+          query
+              + " was answered as of "
+              + index
+              + ", "
+              + then.getValue()
+              + " was acknowledged at "
+              + then.getKey());
     }
   }
 }

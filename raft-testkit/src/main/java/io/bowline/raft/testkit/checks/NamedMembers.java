@@ -88,6 +88,12 @@ public final class NamedMembers {
     return history.isEmpty() ? null : history.get(history.size() - 1).membership();
   }
 
+  /** Those of the newest one that is committed, or those that the founders were given. */
+  public GroupSettings settings(GroupSettings initial) {
+    Membership now = committed();
+    return now == null ? initial : now.settings();
+  }
+
   /** All that are committed, oldest first. */
   public List<Committed> history() {
     return Collections.unmodifiableList(history);

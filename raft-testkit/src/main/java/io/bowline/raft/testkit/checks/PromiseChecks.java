@@ -77,6 +77,11 @@ public final class PromiseChecks {
     return isAwakeSince(slot, time) && clockGoesSince[slot] < time;
   }
 
+  /** Whether its clock did. */
+  boolean clockWentSince(int slot, long time) {
+    return clockGoesSince[slot] <= Math.max(0, time);
+  }
+
   boolean isPaused(int slot) {
     return awakeSince[slot] > simulation.now();
   }

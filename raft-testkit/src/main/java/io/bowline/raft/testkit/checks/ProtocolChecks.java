@@ -2,7 +2,9 @@ package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
@@ -11,8 +13,11 @@ import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 
 /**
  * The ghost of the whole group, kept outside all nodes: the leaders and their logs, what is
@@ -35,6 +40,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   private final Foundings foundings;
   private final QuorumCommits commits;
   private final ToldRoles roles;
+  private final AppliedSoFar applied;
   private final Marks marks;
   private final TreeSet<Long> truncated = new TreeSet<>();
 
@@ -51,6 +57,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     this.budget = new DamageBudget(simulation, this, nodes);
     this.roles = new ToldRoles(simulation, nodes);
     this.marks = simulation.marks();
+    this.applied = new AppliedSoFar(this, nodes);
     this.members = new NamedMembers(simulation, committed);
     wire.entries().tell(members);
     this.foundings = new Foundings(simulation, members, nodes);
@@ -87,6 +94,10 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   /** What a node's configuration bounds. */
   public BoundsChecks bounds() {
     return bounds;
+  }
+
+  public AppliedSoFar applied() {
+    return applied;
   }
 
   public PromiseChecks promises() {
@@ -285,6 +296,34 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     }
   }
 
+  /**
+   * Whether that is true of each side of a membership that this node may have gone by since then.
+   */
+  boolean wentBy(int slot, long since, Predicate<List<Member>> isSo) {
+    Membership own = nodes[slot].effective();
+    if (own != null && Majorities.sides(own).stream().allMatch(isSo)) {
+      return true;
+    }
+    List<MembershipAt> pending = members.pending();
+    for (Membership other : members.since(since)) {
+      // what ends a committed joint one is in force before anybody has seen it
+      boolean isCommitted = pending.stream().noneMatch(at -> at.membership().equals(other));
+      if (isCommitted
+          ? isSo.test(Majorities.incoming(other))
+          : Majorities.sides(other).stream().allMatch(isSo)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Whether those of whom that is true are a quorum with this node, under such a membership. */
+  boolean isQuorumWith(int slot, long since, IntPredicate isSo) {
+    Predicate<Member> counts =
+        member -> Names.slot(member.id()) == slot || isSo.test(Names.slot(member.id()));
+    return wentBy(slot, since, voters -> Majorities.agree(voters, counts));
+  }
+
   /** How the group was founded. */
   public Foundings foundings() {
     return foundings;
@@ -319,6 +358,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     if (members.founding() == null) {
       throw fail("FOUNDED_FIRST", slot, "applied " + index + ", and nobody is complete");
     }
+    applied.applied(slot, index);
     simulation.observer().applied(simulation.now(), slot, index);
   }
 

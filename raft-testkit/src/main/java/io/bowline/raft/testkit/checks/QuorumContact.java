@@ -1,14 +1,8 @@
 package io.bowline.raft.testkit.checks;
 
-import io.bowline.raft.model.EntryBatch.MembershipAt;
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
-import java.util.List;
-import java.util.function.Predicate;
 
 /**
  * A leader that no quorum answers leads on for an election timeout at most (thesis §6.2): what it
@@ -63,7 +57,7 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
    * That node has answered a read of that time: a quorum must have answered it since (thesis §6.4).
    */
   public void read(int slot, long askedAt) {
-    if (!hasQuorum(slot, confirmed[slot], askedAt)) {
+    if (!isConfirmed(slot, askedAt)) {
       throw protocol.fail(
           "READ_CONFIRMED",
           slot,
@@ -97,6 +91,11 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
     }
   }
 
+  /** Whether a quorum has answered heartbeats of that node since then. */
+  boolean isConfirmed(int slot, long since) {
+    return hasQuorum(slot, confirmed[slot], since);
+  }
+
   /** Nodes run without check-quorum: only reads still need a quorum. */
   public void leadersMayLeadOn() {
     checksQuorum = false;
@@ -112,25 +111,6 @@ public final class QuorumContact implements SimulatedNetwork.Observer {
    * that it may have gone by meanwhile.
    */
   private boolean hasQuorum(int slot, long[] ofEach, long since) {
-    Predicate<Member> answered =
-        member -> {
-          int voter = Names.slot(member.id());
-          return voter == slot || ofEach[voter] >= since;
-        };
-    Membership own = protocol.node(slot).effective();
-    if (own != null && Majorities.agree(own, answered)) {
-      return true;
-    }
-    List<MembershipAt> pending = protocol.members().pending();
-    for (Membership other : protocol.members().since(since)) {
-      // what ends a committed joint one is in force before anybody has seen it
-      boolean isCommitted = pending.stream().noneMatch(at -> at.membership().equals(other));
-      if (isCommitted
-          ? Majorities.agree(Majorities.incoming(other), answered)
-          : Majorities.agree(other, answered)) {
-        return true;
-      }
-    }
-    return false;
+    return protocol.isQuorumWith(slot, since, voter -> ofEach[voter] >= since);
   }
 }

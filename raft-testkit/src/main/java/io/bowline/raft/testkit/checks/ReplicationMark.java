@@ -6,6 +6,8 @@ import java.util.List;
 
 /** The rare events of replication and commit. */
 public enum ReplicationMark implements Mark {
+  /** A leader asked whether a window that had stalled has arrived. */
+  WINDOW_DOUBTED(FaultArea.NETWORK),
   /** Entries were sent. */
   APPEND_SENT(),
   /** One message held sixteen entries or more. */

@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.ClientCall;
 import io.bowline.raft.testkit.service.Replica;
@@ -25,7 +26,7 @@ public final class Service<C, R> {
   private final History<C, R> history;
   private final Map<Integer, Replica<C, R>> replicas = new TreeMap<>();
 
-  private @Nullable QuorumContact contact;
+  private @Nullable ReadChecks reads;
 
   /** The service of that group. */
   public Service(Simulation simulation, Served<C, R> application, GroupId group) {
@@ -71,7 +72,7 @@ public final class Service<C, R> {
   /** All calls of clients, as they know them. */
   public List<ClientCall<C, R>> calls() {
     List<ClientCall<C, R>> calls = new ArrayList<>();
-    for (History.Call<C> call : history.calls()) {
+    for (Call<C> call : history.calls()) {
       calls.add(history.told(call));
     }
     return calls;
@@ -98,14 +99,14 @@ public final class Service<C, R> {
   }
 
   /** For the group whose messages are looked at. */
-  public void readsAreConfirmedBy(QuorumContact seen) {
-    contact = seen;
+  public void readsAreConfirmedBy(ReadChecks seen) {
+    reads = seen;
   }
 
   /** The node in that slot has answered a read that it was asked at that time. */
-  public void read(int slot, long askedAt) {
-    if (contact != null) {
-      contact.read(slot, askedAt);
+  public void read(int slot, long askedAt, ReadMode mode) {
+    if (reads != null) {
+      reads.read(slot, askedAt, mode);
     }
   }
 }

@@ -2,16 +2,26 @@ package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** For how long machines and their clocks stood still: a caller there waits longer by as much. */
 public final class StoodStill {
+  private static final long SLACK_NANOS = 250_000_000L;
+
   private final Simulation simulation;
   private final List<Span> spans = new ArrayList<>();
   private final long[] frozen = new long[32];
+  private final long[] clockGoesSince = new long[32];
+  private int nodes;
 
   StoodStill(Simulation simulation) {
     this.simulation = simulation;
+  }
+
+  /** So many of the first machines are for nodes; a client may be served by each of them. */
+  public void nodes(int count) {
+    nodes = count;
   }
 
   /** That machine stands still for so long. */
@@ -33,8 +43,32 @@ public final class StoodStill {
     spans.add(new Span(slot, from, Math.max(from, simulation.now() + nanos)));
   }
 
+  /** That machine's clock stands until then, with its processes or without them. */
+  public void clockStandsUntil(int slot, long time) {
+    clockGoesSince[slot] = Math.max(clockGoesSince[slot], time);
+  }
+
+  /** Whether the clock of a node that may have served that caller has stood since then. */
+  boolean mayHaveStoodSince(int caller, long time) {
+    long goesSince =
+        caller < nodes ? clockGoesSince[caller] : Arrays.stream(clockGoesSince).max().orElse(0);
+    return goesSince > Math.max(0, time);
+  }
+
+  /**
+   * For how long that machine and its clock have run since a call, when it had stood for so long.
+   */
+  long ran(int slot, long since, long frozenBefore) {
+    return simulation.now() - since - (frozen[slot] - frozenBefore) - clockStood(slot, since);
+  }
+
+  /** Clocks run up to 5 % slow, timers and stages are late. */
+  static boolean isLate(long took, long within) {
+    return took > within + within / 10 + SLACK_NANOS;
+  }
+
   /** For how long that machine's clock stood since then. */
-  long clockStood(int slot, long since) {
+  private long clockStood(int slot, long since) {
     long stood = 0;
     for (Span span : spans) {
       stood += span.slot == slot ? span.within(since, simulation.now()) : 0;

@@ -63,6 +63,13 @@ public final class WindowChecks implements SimulatedNetwork.Observer {
     EntryBatch entries = append.entries();
     long[] newest = window.sent.peekLast();
     boolean another = window.term != append.term() || window.replication != append.replication();
+    if (!another
+        && entries.isEmpty()
+        && newest != null
+        && newest[1] > 0
+        && append.prev().index() == newest[0]) {
+      return; // it asks whether the window has arrived, which stays on its way
+    }
     boolean again = newest != null && append.prev().index() < newest[0];
     boolean probed = newest != null && newest[1] == 0; // nothing follows a probe that waits
     if (another || again || probed || entries.isEmpty()) { // what was in flight counts as lost

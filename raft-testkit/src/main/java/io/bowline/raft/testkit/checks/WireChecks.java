@@ -33,6 +33,11 @@ public final class WireChecks implements SimulatedNetwork.Observer {
     return leaders.size();
   }
 
+  /** The leader of that term; negative if none has spoken. */
+  public int leaderOf(long term) {
+    return leaders.getOrDefault(term, -1);
+  }
+
   /** The leader of the newest term that had one; negative if none had. */
   public int newestLeader() {
     return leaders.isEmpty() ? -1 : leaders.lastEntry().getValue();

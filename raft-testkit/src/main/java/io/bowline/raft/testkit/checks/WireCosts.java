@@ -40,6 +40,9 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     /** The same for who has not heard that last answer yet. */
     private long movedBefore;
 
+    /** When it has last asked whether its window has arrived. */
+    private long doubtedAt = NEVER;
+
     /** When an answer has last matched. */
     private long matchedAt = NEVER;
 
@@ -108,6 +111,8 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     return message instanceof Message.AppendEntries
         || message instanceof Message.Heartbeat
         || message instanceof Message.SnapshotChunk
+        || message instanceof Message.Release
+        || message instanceof Message.ReadIndex
         || message instanceof Message.PreVote
         || message instanceof Message.RequestVote;
   }
@@ -195,6 +200,10 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     }
     boolean isNew = begins(from, to, append.term(), append.replication());
     Stream stream = streams[from][to];
+    if (!isNew && isDoubt(stream, append)) {
+      doubts(from, to, stream, append);
+      return;
+    }
     if (!isNew) {
       requireGrowingPause(from, to, stream, append);
       requireReason(from, to, stream, append);
@@ -210,6 +219,24 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     stream.sent = entries.isEmpty() ? append.prev().index() : entries.lastIndex();
     stream.sentAt = now;
     stream.window.add(stream.sent);
+  }
+
+  /** Whether it asks if the window has arrived: nothing, behind all that was sent. */
+  private static boolean isDoubt(Stream stream, Message.AppendEntries append) {
+    return append.entries().isEmpty()
+        && append.prev().index() == stream.sent
+        && !stream.probing
+        && !stream.window.isEmpty();
+  }
+
+  private void doubts(int from, int to, Stream stream, Message.AppendEntries append) {
+    long now = simulation.now();
+    long movedAt = now - stream.movedAt <= UNHEARD_NANOS ? stream.movedBefore : stream.movedAt;
+    if (now - Math.max(movedAt, stream.doubtedAt) < heartbeats(from, PATIENCE - 1)) {
+      throw fail("SENT_ONCE", from, to, "asks for a window that has not stalled: " + append);
+    }
+    stream.doubtedAt = now;
+    simulation.marks().hit(ReplicationMark.WINDOW_DOUBTED);
   }
 
   /** Whether its content was read for so long that there is a new replication meanwhile. */
@@ -237,7 +264,8 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     Stream stream = streams[from][to];
     if (message instanceof Message.AppendEntries append
         && stream != null
-        && !isLate(stream, append.term(), append.replication())) {
+        && !isLate(stream, append.term(), append.replication())
+        && stream.doubtedAt != simulation.now()) {
       stream.window.removeLast();
       stream.losses = 0;
       stream.sent = stream.sentBefore;

@@ -86,7 +86,7 @@ public final class ArmedDeath {
     if (Double.isNaN(survival)) {
       machine.crash();
     } else {
-      machine.powerCut(survival);
+      machine.powerCut(survival, 0);
     }
   }
 

@@ -85,12 +85,15 @@ public final class AtRest {
       List<Object> others = others(whole);
       long late = cluster.network().counts().late();
       long term = simulation.marks().newestTerm;
+      long words = cluster.operators().transfers().words();
       simulation.runUntil(simulation.now() + WATCH_NANOS);
       if (!others(whole).equals(others)) {
         return false;
       }
       String excess = excess(whole, before);
-      if (excess == null) {
+      if (cluster.operators().transfers().words() > words) {
+        return false; // a voter that stays broken is preferred, and has looked well for long enough
+      } else if (excess == null) {
         return true;
       } else if (simulation.marks().newestTerm > term && !hasElected) {
         hasElected =

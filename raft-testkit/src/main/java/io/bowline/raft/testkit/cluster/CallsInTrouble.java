@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.ReadModes;
 import io.bowline.raft.testkit.checks.RefusedInARow;
 import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
@@ -58,7 +59,7 @@ final class CallsInTrouble {
     if (outcome instanceof Outcome.Committed) {
       refusals.served(slot, query, askedAt);
     } else if (outcome instanceof Outcome.NotCommitted<?> not
-        && not.refusal() instanceof Refusal.Overloaded) {
+        && (not.refusal() instanceof Refusal.Overloaded || ReadModes.hasNoLeases(not.refusal()))) {
       refusals.explained(slot);
     } else {
       refusals.refused(slot, query, askedAt);

@@ -4,6 +4,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.RaftSession;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.Call;
 import io.bowline.raft.testkit.checks.CallsInCalm;
 import io.bowline.raft.testkit.checks.CallsInCalm.Caller;
 import io.bowline.raft.testkit.checks.CallsInCalm.Kind;
@@ -91,6 +92,7 @@ final class CalmCaller<C, R> {
 
   private void round() {
     ask(Kind.READ, Caller.NODE, node::read, CalmCaller::nothing);
+    askInAnyMode();
     ask(Kind.WRITE, Caller.NODE, node::propose, this::askInCallback);
     if (largeBytes > 0 && random.nextInt(4) == 0) {
       service.commands().pad(largeBytes);
@@ -104,22 +106,38 @@ final class CalmCaller<C, R> {
     }
   }
 
+  private void askInAnyMode() {
+    if (history.isEnded()) {
+      return;
+    }
+    Call<C> call = history.invokedInAnyMode(slot, true, random);
+    send(
+        call,
+        value -> call.isQuery() ? node.read(value, call.mode()) : node.propose(value),
+        CalmCaller::nothing);
+  }
+
   private void askInCallback() {
     ask(Kind.READ, Caller.CALLBACK, node::read, CalmCaller::nothing);
     ask(Kind.WRITE, Caller.CALLBACK, node::propose, CalmCaller::nothing);
   }
 
-  private History.@Nullable Call<C> ask(
+  private @Nullable Call<C> ask(
       Kind kind, Caller caller, Function<C, CompletableFuture<Outcome<R>>> how, Runnable then) {
     if (history.isEnded()) {
       return null;
     }
-    History.Call<C> call = history.invoked(slot, kind == Kind.READ, random);
+    Call<C> call = history.invoked(slot, kind == Kind.READ, random);
     if (kind == Kind.READ && !call.isQuery()) {
       how = node::propose; // an application without queries
     } else {
       call.isAsked(kind, caller);
     }
+    send(call, how, then);
+    return call;
+  }
+
+  private void send(Call<C> call, Function<C, CompletableFuture<Outcome<R>>> how, Runnable then) {
     call.endsWithin(ServedGroup.PROPOSAL_TIMEOUT.toNanos());
     CompletableFuture<Outcome<R>> future = how.apply(call.value());
     history.sent(call);
@@ -134,7 +152,6 @@ final class CalmCaller<C, R> {
                 }
               }
             });
-    return call;
   }
 
   private static void nothing() {}
@@ -164,7 +181,7 @@ final class CalmCaller<C, R> {
   /** One command, and the same again when it was answered: it must get the same answer. */
   private void askInSession(RaftSession<C, R> in) {
     long sequence = in.nextSequence();
-    List<History.@Nullable Call<C>> first = new ArrayList<>();
+    List<@Nullable Call<C>> first = new ArrayList<>();
     first.add(
         ask(
             Kind.WRITE_IN_SESSION,
@@ -184,7 +201,7 @@ final class CalmCaller<C, R> {
         });
   }
 
-  private void askAgain(RaftSession<C, R> in, long sequence, History.@Nullable Call<C> call) {
+  private void askAgain(RaftSession<C, R> in, long sequence, @Nullable Call<C> call) {
     if (call == null) {
       return;
     }

@@ -2,11 +2,11 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.GroupSettings;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.checks.CallsInCalm;
 import io.bowline.raft.testkit.checks.CallsUnderWay;
+import io.bowline.raft.testkit.checks.ReadModes;
 import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.ArrayList;
@@ -77,7 +77,9 @@ final class CalmCalls implements CalmListener, CallsInCalm {
       this.kind = kind;
       this.caller = caller;
       this.slot = slot;
-      this.settles = slot >= cluster.size() && answeredTo[slot] <= inTroubleUntil(slot);
+      this.settles =
+          slot >= cluster.size()
+              && (kind == Kind.READ_NEARBY || answeredTo[slot] <= inTroubleUntil(slot));
     }
 
     @Override
@@ -156,13 +158,20 @@ final class CalmCalls implements CalmListener, CallsInCalm {
 
   @Override
   public @Nullable Asked asked(Kind kind, int slot) {
-    if (!cluster.calm().isCalm()) {
+    if (!cluster.calm().isCalm() || (kind == Kind.READ_NEARBY && asksAnOutsider(slot))) {
       return null;
     }
     Asked asked = new Asked(kind, slot < cluster.size() ? Caller.NODE : Caller.CLIENT, slot);
     open.add(asked);
     openings += kind == Kind.OPENING || kind == Kind.REPEATED ? 1 : 0;
     return asked;
+  }
+
+  /** A client whose nearest node takes no part has to give it up first, again and again. */
+  private boolean asksAnOutsider(int slot) {
+    int nearest =
+        slot < cluster.size() ? -1 : cluster.clients().get(slot - cluster.size()).nearest();
+    return nearest >= 0 && !cluster.calm().takesPart(nearest);
   }
 
   /** Of a call that would be asked now. */
@@ -236,11 +245,15 @@ final class CalmCalls implements CalmListener, CallsInCalm {
       return false;
     }
     Refusal refusal = not.refusal();
+    if (ReadModes.hasNoLeases(refusal)) {
+      return group().leaseBoundNanos() == 0;
+    }
     if (refusal instanceof Refusal.Overloaded over) {
       return isReached(over, asked.slot, asked.before + 1 + uncounted(), asked.heldBytes);
     }
     int leader = cluster.leaderSlot();
     return node
+        && asked.kind != Kind.READ_NEARBY
         && refusal instanceof Refusal.NotLeader
         && leader != asked.slot
         && cluster.id(leader).equals(not.leader());
@@ -308,8 +321,7 @@ final class CalmCalls implements CalmListener, CallsInCalm {
   }
 
   private GroupSettings group() {
-    Membership now = cluster.protocol().members().committed();
-    return now == null ? settings.group() : now.settings();
+    return cluster.protocol().members().settings(settings.group());
   }
 
   private boolean sessionsAreFew() {

@@ -5,6 +5,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.HandOverMark;
 import io.bowline.raft.testkit.checks.TermRuns;
 import io.bowline.raft.testkit.faults.CalmFault;
 import io.bowline.raft.testkit.network.NetworkSettings;
@@ -155,6 +156,21 @@ public final class CalmPhases {
     List<Runnable> due = List.copyOf(later);
     later.clear();
     due.forEach(Runnable::run);
+  }
+
+  /**
+   * A leader hands over, for a reason that is checked elsewhere: calm goes on when its successor
+   * has settled.
+   */
+  void settleAnew() {
+    if (calm) {
+      calm = false;
+      simulation.marks().hit(HandOverMark.YIELDED_IN_CALM);
+      listeners.forEach(listener -> listener.calmEnds(simulation.now()));
+      int mine = ++phase;
+      simulation.world(simulation.now() + LOOK_NANOS, -1, "settled?", () -> look(mine));
+    }
+    settledSince = Long.MAX_VALUE;
   }
 
   private void look(int mine) {

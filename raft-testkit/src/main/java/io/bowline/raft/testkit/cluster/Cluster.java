@@ -7,12 +7,9 @@ import io.bowline.raft.testkit.checks.MessageMarks;
 import io.bowline.raft.testkit.checks.NodeBounds;
 import io.bowline.raft.testkit.checks.ProtocolChecks;
 import io.bowline.raft.testkit.checks.QuorumContact;
-import io.bowline.raft.testkit.checks.SentBuffers;
 import io.bowline.raft.testkit.checks.Service;
 import io.bowline.raft.testkit.checks.SessionModel;
-import io.bowline.raft.testkit.checks.WindowChecks;
 import io.bowline.raft.testkit.checks.WireChecks;
-import io.bowline.raft.testkit.checks.WireCosts;
 import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.service.ForeignCode;
@@ -79,22 +76,19 @@ public final class Cluster {
     protocol.foundings().founders(settings.founders());
     protocol.sessions(new SessionModel(settings.group(), service.ghost()));
     this.calm = new CalmPhases(this, settings);
-    network.observe(wire);
-    network.observe(protocol);
-    network.observe(new WindowChecks(simulation, bounds));
-    network.observe(new WireCosts(simulation, bounds));
     QuorumContact contact = new QuorumContact(simulation, protocol, bounds);
-    network.observe(contact);
-
+    WireObservers.add(this, contact, bounds);
     this.operators = new Operators(this, contact, bounds);
-    service.readsAreConfirmedBy(contact);
     calm.holdToServing();
-    if (SentBuffers.isOnIn(simulation)) {
-      network.observe(new SentBuffers(simulation));
+    for (History<?, ?> calls : histories) {
+      calls.still().nodes(bounds.length);
+      calls
+          .modes()
+          .leasesAre(() -> protocol.members().settings(settings.group()).leaseBoundNanos() > 0);
     }
     this.messageMarks = new MessageMarks(simulation.marks(), protocol, settings.nodes().size());
     network.observe(messageMarks);
-    network.observers().directoriesAre(protocol.foundings()::directory);
+
     for (int slot = 0; slot < settings.nodes().size(); slot++) {
       network.listen(Names.address(slot), slot);
       network.listen(Names.alias(slot), slot);
@@ -237,7 +231,7 @@ public final class Cluster {
     if (isQuiet()) {
       return;
     }
-    nodes.forEach(node -> node.powerCut(survival));
+    nodes.forEach(node -> node.powerCut(survival, 0));
     simulation.marks().cutsOfAll += size() > 1 ? 1 : 0;
   }
 
@@ -268,10 +262,16 @@ public final class Cluster {
   public void standClock(int slot, long nanos) {
     if (!isQuiet()) {
       simulation.marks().hit(NodeMark.LEADER_CLOCK_STOOD);
-      nodes.get(slot).clock().suspend(nanos, simulation.now());
+      suspendClock(slot, nanos);
       histories.forEach(calls -> calls.still().clockStands(slot, nanos));
-      protocol.promises().clockStands(slot, simulation.now() + nanos);
     }
+  }
+
+  /** It is outside the bound of clocks: leases and ages by it are not judged for a while. */
+  public void suspendClock(int slot, long nanos) {
+    nodes.get(slot).clock().suspend(nanos, simulation.now());
+    histories.forEach(calls -> calls.still().clockStandsUntil(slot, simulation.now() + nanos));
+    protocol.promises().clockStands(slot, simulation.now() + nanos);
   }
 
   /** That machine stands still for so long, or whoever waits there is told so much later. */

@@ -116,7 +116,31 @@ public record ClusterSettings(
     GroupSettings group = random.nextBoolean() ? GroupSettings.defaults() : tightSessions(random);
     boolean onlyCommands = random.split("only commands").nextInt(8) == 0;
     boolean neighbour = random.split("neighbour").nextInt(8) == 0;
-    return new ClusterSettings(network, all, asking, group, onlyCommands, neighbour);
+    Prng leases = random.split("leases");
+    return new ClusterSettings(
+        network,
+        all,
+        asking,
+        leases.nextInt(3) == 0 ? withLeases(group, leases) : group,
+        onlyCommands,
+        neighbour);
+  }
+
+  /** With a bound of leases below or above the election timeouts. */
+  static GroupSettings withLeases(GroupSettings group, Prng random) {
+    return withLeases(group, random.logUniform(200_000_000L, 2_000_000_000L));
+  }
+
+  /** With that bound of leases. */
+  public static GroupSettings withLeases(GroupSettings group, long boundNanos) {
+    return new GroupSettings(
+        group.sessionLifetimeNanos(),
+        group.maxSessions(),
+        group.maxRepliesPerSession(),
+        group.maxReplyBytes(),
+        boundNanos,
+        group.featureLevel(),
+        group.applicationLevel());
   }
 
   /** So few, so short-lived and with so little room that clients lose theirs. */

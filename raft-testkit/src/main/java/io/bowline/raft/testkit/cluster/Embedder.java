@@ -2,9 +2,12 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.testkit.checks.Call;
 import io.bowline.raft.testkit.checks.History;
 import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.Watches;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.service.SerialCodec;
@@ -28,6 +31,7 @@ final class Embedder<C, R> {
   private final Life life;
   private final RaftNode<C, R> node;
   private final Prng random;
+  private final Prng watching;
   private final ForeignCode foreign;
   private boolean ended;
   private boolean asks;
@@ -48,6 +52,7 @@ final class Embedder<C, R> {
     this.life = life;
     this.node = node;
     this.random = random;
+    this.watching = random.split("watches");
   }
 
   /** Asks now and then; never if the mean is 0. */
@@ -67,6 +72,9 @@ final class Embedder<C, R> {
         random.exponential(meanNanos),
         () -> {
           simulation.run(() -> ask(random.nextInt(3) == 0));
+          if (watching.nextInt(8) == 0) {
+            simulation.run(this::watch);
+          }
           askLater(meanNanos);
         });
   }
@@ -101,12 +109,31 @@ final class Embedder<C, R> {
                 }));
   }
 
+  /** For the newest command, or for an entry that is still to come. */
+  private void watch() {
+    if (life.isDead() || !node.isLeader()) {
+      return;
+    }
+    long index = Math.max(1, service.ghost().lastIndex() + watching.nextInt(3));
+    Reach reach = watching.nextBoolean() ? Reach.MAJORITY : Reach.ALL_VOTERS;
+    Watches.Watch watch =
+        history.watches().asked(slot, index, reach, ServedGroup.PROPOSAL_TIMEOUT.toNanos());
+    CompletableFuture<?> unused =
+        node.watch(index, reach)
+            .whenComplete(
+                (outcome, thrown) -> {
+                  if (!life.isDead()) {
+                    watch.ended(outcome);
+                  }
+                });
+  }
+
   private void ask(boolean query) {
-    History.Call<C> call = history.invoked(slot, query, random);
+    Call<C> call = history.invokedInAnyMode(slot, query, random);
     call.endsWithin(ServedGroup.PROPOSAL_TIMEOUT.toNanos());
     CompletableFuture<Outcome<R>> future;
     try {
-      future = call.isQuery() ? node.read(call.value()) : node.propose(call.value());
+      future = call.isQuery() ? node.read(call.value(), call.mode()) : node.propose(call.value());
     } catch (Exception | Error thrown) {
       if (!Thrown.isForeign(thrown)) {
         throw thrown;
@@ -123,7 +150,7 @@ final class Embedder<C, R> {
               if (!life.isDead()) {
                 history.returned(call, outcome, thrown);
                 if (call.isQuery() && outcome instanceof Outcome.Committed) {
-                  service.read(slot, askedAt);
+                  service.read(slot, askedAt, call.mode());
                 }
                 if (!asks) { // refused at once it is called by who asks, on his own thread
                   foreign.called(Seam.CALLBACK);

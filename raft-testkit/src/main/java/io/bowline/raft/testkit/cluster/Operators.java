@@ -32,6 +32,7 @@ public final class Operators {
   private final List<Errand> errands = new ArrayList<>();
   private final QuorumContact contact;
   private final ChangeChecks checks;
+  private final Transfers transfers;
   private boolean haveWorked;
   private boolean areGone;
   private boolean preVote = true;
@@ -40,6 +41,8 @@ public final class Operators {
   Operators(Cluster cluster, QuorumContact contact, NodeBounds[] bounds) {
     this.checks = new ChangeChecks(cluster.simulation(), cluster.protocol(), contact, bounds);
     this.contact = contact;
+    this.transfers = new Transfers(cluster, bounds);
+    cluster.network().observe(transfers);
     this.cluster = cluster;
     this.protocol = cluster.protocol();
     protocol
@@ -55,6 +58,11 @@ public final class Operators {
   /** What changes of the membership are held to. */
   public ChangeChecks checks() {
     return checks;
+  }
+
+  /** Those of them who move the leadership. */
+  public Transfers transfers() {
+    return transfers;
   }
 
   /** How nodes are configured from their next start on. */
@@ -83,7 +91,9 @@ public final class Operators {
 
   /** Whether nobody waits, and the membership stays as it is unless somebody asks. */
   public boolean rest() {
-    return errands.stream().allMatch(Errand::isEnded) && protocol.members().rests();
+    return errands.stream().allMatch(Errand::isEnded)
+        && protocol.members().rests()
+        && transfers.rest();
   }
 
   /** Whether no leader may still do what it was asked for, either. */

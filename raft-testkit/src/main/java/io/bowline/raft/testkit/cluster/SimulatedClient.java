@@ -1,8 +1,10 @@
 package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.Call;
 import io.bowline.raft.testkit.checks.History;
 import io.bowline.raft.testkit.checks.Service;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
@@ -32,6 +34,7 @@ public final class SimulatedClient<C, R> {
   private @Nullable RaftClient<C, R> client;
   private int lives;
   private int inFlight;
+  private int nearest = -1;
 
   /** The last call that ended was refused for want of room. */
   private boolean isFull;
@@ -61,6 +64,11 @@ public final class SimulatedClient<C, R> {
     return life;
   }
 
+  /** The slot of the node that it asks for reads that need no leader; negative if it has none. */
+  int nearest() {
+    return nearest;
+  }
+
   /** How many processes it has had: each opens a session of its own. */
   int lives() {
     return lives;
@@ -82,7 +90,9 @@ public final class SimulatedClient<C, R> {
     }
     life = fresh;
     inFlight = 0;
-    client =
+    Prng place = own.split("nearest");
+    nearest = place.nextInt(4) == 0 ? -1 : place.nextInt(cluster.protocol().foundings().founders());
+    RaftClientBuilder<C, R> builder =
         RaftClient.builder()
             .group(service.group())
             .commands(service.commands())
@@ -93,8 +103,8 @@ public final class SimulatedClient<C, R> {
             .timeout(Duration.ofNanos(settings.timeoutNanos()))
             .attemptTimeout(Duration.ofNanos(settings.attemptNanos()))
             .maxInFlight(settings.maxInFlight())
-            .maxInFlightBytes(settings.maxInFlightBytes())
-            .open();
+            .maxInFlightBytes(settings.maxInFlightBytes());
+    client = (nearest < 0 ? builder : builder.readFrom(Names.address(nearest))).open();
     askLater(fresh);
   }
 
@@ -144,10 +154,10 @@ public final class SimulatedClient<C, R> {
     }
     inFlight++;
     boolean query = random.chance(settings.queries());
-    History.Call<C> call = history.invoked(slot, query, random);
+    Call<C> call = history.invokedInAnyMode(slot, query, random);
     call.endsWithin(settings.timeoutNanos());
     CompletableFuture<Outcome<R>> future =
-        call.isQuery() ? asked.query(call.value()) : asked.submit(call.value());
+        call.isQuery() ? asked.query(call.value(), call.mode()) : asked.submit(call.value());
     history.sent(call);
     CompletableFuture<?> unused =
         future.whenComplete(

@@ -245,13 +245,8 @@ public final class SimulatedNode {
     }
   }
 
-  /** The machine loses its power, whether a process runs on it or not. */
-  public void powerCut(double survival) {
-    powerCut(survival, 0);
-  }
-
-  /** The same, with neighbours of what was being written spoilt with that probability. */
-  void powerCut(double survival, double spoilt) {
+  /** The machine loses its power; neighbours of what was being written are spoilt so likely. */
+  public void powerCut(double survival, double spoilt) {
     if (isUp()) {
       simulation.marks().hitIf(leads(), NodeMark.LEADER_LOST_POWER);
       end();
@@ -310,6 +305,10 @@ public final class SimulatedNode {
     if (again) {
       start();
     }
+  }
+
+  boolean isEnding() {
+    return ending != null;
   }
 
   /** Its operator has no more patience. */

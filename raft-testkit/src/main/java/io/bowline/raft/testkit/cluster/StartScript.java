@@ -65,7 +65,7 @@ public final class StartScript {
   void install(DiskCopy fresh, boolean joins) {
     SimulatedNode machine = cluster.node(slot);
     if (machine.lives() > 0) {
-      machine.powerCut(1);
+      machine.powerCut(1, 0);
       fresh.into(cluster, slot);
       cluster.protocol().budget().renewed(slot);
     }

@@ -218,9 +218,12 @@ public final class WishDraw {
   private void set() {
     if (changes.stream().noneMatch(MemberChange.Settings.class::isInstance)) {
       boolean loosens = random.nextInt(4) == 0 && !base.settings().equals(GroupSettings.defaults());
+      GroupSettings next =
+          loosens ? GroupSettings.defaults() : ClusterSettings.tightSessions(random);
+      Prng leases = random.split("leases " + next);
       changes.add(
           new MemberChange.Settings(
-              loosens ? GroupSettings.defaults() : ClusterSettings.tightSessions(random)));
+              leases.nextBoolean() ? ClusterSettings.withLeases(next, leases) : next));
     }
   }
 

@@ -30,7 +30,7 @@ public sealed interface ClockFault extends Fault {
       boolean leads = cluster.leaderSlot() == slot;
       cluster.simulation().marks().hitIf(leads, FaultMark.LEADER_SUSPENDED);
       if (cluster.node(slot).isUp()) { // a machine that is off is not suspended
-        cluster.node(slot).clock().suspend(nanos, cluster.simulation().now());
+        cluster.suspendClock(slot, nanos);
         cluster.pause(slot, nanos);
       }
       return () -> {};

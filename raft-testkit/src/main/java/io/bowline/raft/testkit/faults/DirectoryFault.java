@@ -133,7 +133,7 @@ public sealed interface DirectoryFault extends Fault {
                             || machine.script().installations() != installations) {
                           return;
                         }
-                        machine.powerCut(1);
+                        machine.powerCut(1, 0);
                         simulation.marks().hit(FaultMark.DIRECTORY_FLIPPED);
                         own.into(cluster, slot);
                         cluster.restart(slot);

@@ -17,6 +17,7 @@ public sealed interface Fault
         ClientFault,
         OperatorFault,
         MemberFault,
+        LeadershipFault,
         ForeignFault,
         SnapshotFault,
         DirectoryFault,

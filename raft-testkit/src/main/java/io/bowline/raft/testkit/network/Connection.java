@@ -33,6 +33,7 @@ final class Connection {
   private final Map<GroupId, GroupWord> unheard = new LinkedHashMap<>();
 
   private boolean broken;
+  private boolean dialerGaveUp;
 
   Connection(
       SimulatedNetwork network,
@@ -61,6 +62,17 @@ final class Connection {
 
   boolean isBroken() {
     return broken;
+  }
+
+  /** Whether its dialer has heard the other side end it: no close of its own, and no time-out. */
+  boolean wasReset() {
+    return broken && !dialerGaveUp && !network.isBlocked(acceptor.slot(), dialer.slot());
+  }
+
+  /** That end closes it, at this instant and in a turn of its own. */
+  void closeBy(SimulatedTransport end) {
+    dialerGaveUp |= end == dialer;
+    breakAfter(0);
   }
 
   boolean isBetween(int one, int other) {
@@ -229,10 +241,10 @@ final class Connection {
     NetworkRates rates = network.rates();
     boolean corrupt = mishaps.chance(rates.corruption);
     if (corrupt) {
-      flipBits(bytes, entryBytes(message), mishaps);
+      FlippedBits.flipBits(bytes, FlippedBits.entryBytes(message), mishaps);
     }
     String type = message.getClass().getSimpleName();
-    boolean hasEntries = entryBytes(message) > 0;
+    boolean hasEntries = FlippedBits.entryBytes(message) > 0;
     MessageParcel parcel =
         new MessageParcel(this, outwards, sender, type, hasEntries, bytes, corrupt);
     pipe.send(parcel);
@@ -248,25 +260,6 @@ final class Connection {
       breakAfter(network.delay(dialer.slot(), acceptor.slot()));
     }
     return true;
-  }
-
-  private static int entryBytes(Message message) {
-    return message instanceof Message.AppendEntries append
-        ? (int) append.entries().byteLength()
-        : 0;
-  }
-
-  /**
-   * One to eight bits. Of entries it is their own checksums that must see it, so only their bytes
-   * flip; what else is sent is protected by the transport.
-   */
-  private static void flipBits(byte[] bytes, int entryBytes, Prng random) {
-    int behind = entryBytes == 0 ? 0 : Long.BYTES; // the commit index
-    int length = entryBytes == 0 ? bytes.length : entryBytes;
-    int at = bytes.length - behind - length + random.nextInt(length);
-    for (int bits = 1 + random.nextInt(8); bits > 0; bits--) {
-      bytes[at] ^= (byte) (1 << (bits - 1));
-    }
   }
 
   /** A message on its way, with the directory that sent it. */
@@ -370,6 +363,7 @@ final class Connection {
         "keep-alive",
         () -> {
           if (network.isBlocked(from, to)) {
+            dialerGaveUp = true;
             breakNow();
           }
         });

@@ -21,6 +21,12 @@ final class Dialler {
   private int attempts;
   private boolean hasHungUp;
 
+  /** The number of its newest attempt at a control connection. */
+  private long dialled;
+
+  /** That one was reset or refused by the other side, and nobody was told yet. */
+  private boolean seemsGone;
+
   Dialler(SimulatedTransport own, SimulatedNetwork network, NodeId peer) {
     this.own = own;
     this.network = network;
@@ -66,6 +72,11 @@ final class Dialler {
       return;
     }
     SimulatedTransport other = reachable();
+    if (!forEntries) {
+      dialled = own.nextDial();
+      seemsGone = other == null && isRefused();
+      hint();
+    }
     if (other == null) {
       attempts++;
       redial(forEntries);
@@ -105,6 +116,24 @@ final class Dialler {
     return reached ? other : null;
   }
 
+  /** Whether a machine answers there that nobody listens; a path that is cut answers nothing. */
+  private boolean isRefused() {
+    Integer there = slotToDial();
+    return there != null
+        && !network.isBlocked(own.slot(), there)
+        && !network.isBlocked(there, own.slot())
+        && (network.endpoint(there) == null || network.refuses(there));
+  }
+
+  /** A peer that still talks over a connection of its own is not gone. */
+  private void hint() {
+    if (seemsGone && !hasHungUp && !own.isDialledBy(peer)) {
+      seemsGone = false;
+      network.simulation().marks().hit(NetworkMark.PEER_SEEMS_GONE);
+      own.gone(peer, dialled);
+    }
+  }
+
   /** Jittered, as every back-off. */
   private void redial(boolean forEntries) {
     dialAfter(REDIAL_NANOS / 8 + network.random().nextLong(REDIAL_NANOS), forEntries);
@@ -136,16 +165,18 @@ final class Dialler {
     hasHungUp = true;
     Stream.of(control, entries)
         .filter(Objects::nonNull)
-        .forEach(connection -> connection.breakAfter(0));
+        .forEach(connection -> connection.closeBy(own));
   }
 
   void lost(Connection connection) {
     if (connection == control) {
       control = null;
+      seemsGone = connection.wasReset();
       redial(false);
     } else if (connection == entries) {
       entries = null;
       redial(true);
     }
+    hint();
   }
 }

@@ -8,6 +8,8 @@ import java.util.List;
 public enum NetworkMark implements Mark {
   /** A connection broke. */
   CONNECTION_BROKE(FaultArea.NETWORK),
+  /** A transport has hinted that the process of a peer has ended. */
+  PEER_SEEMS_GONE(FaultArea.NODE),
   /** A hello was refused. */
   HELLO_REFUSED(FaultArea.NODE),
   /** Flipped bits were seen. */

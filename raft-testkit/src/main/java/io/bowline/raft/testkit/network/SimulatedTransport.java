@@ -39,6 +39,7 @@ final class SimulatedTransport implements Transport {
   private @Nullable LocalNode local;
   private @Nullable TransportHandler handler;
   private boolean closed;
+  private long dials;
 
   SimulatedTransport(SimulatedNetwork network, Life life, String address) {
     this.network = network;
@@ -185,7 +186,7 @@ final class SimulatedTransport implements Transport {
         SimulatedLink link = routes.get(new Route(group, peer, dialled, forEntries));
         if (link != null) {
           link.part();
-          link.connection().breakAfter(0);
+          link.connection().closeBy(this);
         }
       }
     }
@@ -209,7 +210,7 @@ final class SimulatedTransport implements Transport {
     Route route = new Route(link.group(), peer, link.isDialled(), link.isForEntries());
     SimulatedLink older = routes.put(route, link);
     if (older != null && older != link) {
-      older.connection().breakAfter(0);
+      older.connection().closeBy(this);
     }
   }
 
@@ -267,6 +268,25 @@ final class SimulatedTransport implements Transport {
 
   void accept(Connection connection) {
     accepted.add(connection);
+  }
+
+  /** Numbers its attempts to connect, from 1. */
+  long nextDial() {
+    return ++dials;
+  }
+
+  /** Whether a connection that this peer has dialled is open. */
+  boolean isDialledBy(NodeId peer) {
+    return accepted.stream().anyMatch(open -> open.dialer().local().node().equals(peer));
+  }
+
+  /** Tells each group that wants this peer that its process seems to have ended. */
+  void gone(NodeId peer, long connection) {
+    for (GroupId group : groups()) {
+      if (peers.wants(group, peer)) {
+        tell(() -> handler().gone(group, peer, connection));
+      }
+    }
   }
 
   void lost(Connection connection) {

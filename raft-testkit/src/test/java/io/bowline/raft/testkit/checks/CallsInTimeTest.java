@@ -20,20 +20,20 @@ class CallsInTimeTest {
   private final History<LedgerOp, LedgerAnswer> history =
       new Service<>(simulation, new Ledger(), Names.GROUP).history();
 
-  private History.Call<LedgerOp> ask() {
-    History.Call<LedgerOp> call = history.invoked(4, true, new Prng(2));
+  private Call<LedgerOp> ask() {
+    Call<LedgerOp> call = history.invoked(4, true, new Prng(2));
     call.endsWithin(2_000_000_000L);
     return call;
   }
 
-  private void endAfter(History.Call<LedgerOp> call, Duration time) {
+  private void endAfter(Call<LedgerOp> call, Duration time) {
     simulation.run(time);
     history.returned(call, new Outcome.Unknown<>("no answer"), null);
   }
 
   @Test
   void aCallThatEndsTooLateIsSeen() {
-    History.Call<LedgerOp> call = ask();
+    Call<LedgerOp> call = ask();
 
     assertThatThrownBy(() -> endAfter(call, Duration.ofSeconds(4)))
         .isInstanceOf(SimulationFailure.class)
@@ -43,7 +43,7 @@ class CallsInTimeTest {
 
   @Test
   void aMachineThatStoodStillIsForgivenThatTime() {
-    History.Call<LedgerOp> call = ask();
+    Call<LedgerOp> call = ask();
     history.still().frozen(4, 3_000_000_000L);
 
     endAfter(call, Duration.ofSeconds(5));

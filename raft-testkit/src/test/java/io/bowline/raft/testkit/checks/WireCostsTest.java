@@ -74,6 +74,18 @@ class WireCostsTest {
   }
 
   @Test
+  void aWindowIsDoubtedOnlyWhenItHasStalled() {
+    sendsOne(1);
+    answers(true, 1);
+    sendsOne(2);
+    assertSeen("SENT_ONCE", () -> sends(3, EntryBatch.EMPTY));
+
+    simulation.run(HEARTBEAT.multipliedBy(3));
+    sends(3, EntryBatch.EMPTY);
+    assertSeen("SENT_ONCE", () -> sends(3, EntryBatch.EMPTY));
+  }
+
+  @Test
   void entriesThatWereReadForAnOlderReplicationLeaveLate() {
     replication = 2;
     sendsOne(2);

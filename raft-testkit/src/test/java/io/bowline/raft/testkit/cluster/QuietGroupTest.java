@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.testkit.checks.Call;
 import io.bowline.raft.testkit.checks.History;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.service.Ledger;
@@ -100,7 +101,7 @@ class QuietGroupTest {
   @SuppressWarnings("unchecked") // the ledger's is the only service here
   private void write(RaftNode<?, ?> node) {
     History<LedgerOp, LedgerAnswer> history = (History<LedgerOp, LedgerAnswer>) cluster.history();
-    History.Call<LedgerOp> call = history.invoked(0, false, random);
+    Call<LedgerOp> call = history.invoked(0, false, random);
     CompletableFuture<Outcome<LedgerAnswer>> future =
         ((RaftNode<LedgerOp, LedgerAnswer>) node).propose(call.value());
     history.sent(call);

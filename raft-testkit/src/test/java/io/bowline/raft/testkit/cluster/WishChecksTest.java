@@ -56,6 +56,14 @@ class WishChecksTest {
   }
 
   @Test
+  void soIsATransfer() {
+    Objects.requireNonNull(cluster.node(leader).life()).pauseUntil(Long.MAX_VALUE / 2);
+    cluster.operators().transfers().ask(leader, null);
+
+    assertSeen("TRANSFER_ENDS_IN_TIME", () -> simulation.run(Duration.ofSeconds(2)));
+  }
+
+  @Test
   void aLeaderThatIsKnownToStandStillMayTakeLonger() {
     cluster.pause(leader, Duration.ofSeconds(8).toNanos());
     Errand errand = ask(describe());

@@ -1,0 +1,171 @@
+package io.bowline.raft.testkit.checks;
+
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.testkit.network.SimulatedNetwork;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds voters to the promises that the wire shows, over terms and lives, and knows until when each
+ * leader may count on them. A promise is counted from the moment at which its round was sent, as
+ * its leader does.
+ */
+final class LeaseChecks implements SimulatedNetwork.Observer {
+  /** The newest promise of a directory, and until when it holds whatever its clock does. */
+  private record Promise(@Nullable Peer directory, int life, long term, long until) {}
+
+  private final Simulation simulation;
+  private final ProtocolChecks protocol;
+  private final Rounds rounds;
+  private final @Nullable Promise[] promises;
+
+  /** The newest term whose release each node has heard. */
+  private final long[] released;
+
+  /** Until when each leader may count on each voter, at most. */
+  private final long[][] counted;
+
+  /** No round of that leader counts that was sent before. */
+  private final long[] endedAt;
+
+  /** The newest term in which each node has led, and in which it has given up its lease. */
+  private final long[] led;
+
+  private final long[] gaveUp;
+
+  LeaseChecks(Simulation simulation, ProtocolChecks protocol, Rounds rounds, int nodes) {
+    this.simulation = simulation;
+    this.protocol = protocol;
+    this.rounds = rounds;
+    this.promises = new Promise[nodes];
+    this.released = new long[nodes];
+    this.counted = new long[nodes][nodes];
+    this.endedAt = new long[nodes];
+    this.led = new long[nodes];
+    this.gaveUp = new long[nodes];
+    protocol.members().watch(entry -> membershipAppended(entry.id().term()));
+  }
+
+  /** Whether that node may have held a lease at some moment since then. */
+  boolean mayHaveHeld(int leader, long since) {
+    return protocol.isQuorumWith(leader, since, voter -> counted[leader][voter] >= since);
+  }
+
+  @Override
+  public void sent(int from, int to, Message message) {
+    if (message instanceof Message.Heartbeat && message.term() > led[from]) {
+      led[from] = message.term();
+      ends(from);
+    } else if (message instanceof Message.HeartbeatReply reply && reply.promisedNanos() > 0) {
+      promises(from, reply);
+    } else if (message instanceof Message.Release || message instanceof Message.TimeoutNow) {
+      gaveUp[from] = message.term();
+      ends(from);
+    } else if (isForANewLeader(message)) {
+      Promise promise = running(from);
+      if (promise != null && message.term() > promise.term()) {
+        throw protocol.fail(
+            "PROMISE_KEPT",
+            from,
+            "sends "
+                + message
+                + ", its promise of term "
+                + promise.term()
+                + " runs until "
+                + promise.until() / 1e9
+                + " s");
+      }
+    }
+  }
+
+  private static boolean isForANewLeader(Message message) {
+    return isAsking(message)
+        || (message instanceof Message.PreVoteReply pre && pre.granted())
+        || (message instanceof Message.VoteReply vote && vote.granted());
+  }
+
+  private static boolean isAsking(Message message) {
+    return message instanceof Message.PreVote || message instanceof Message.RequestVote;
+  }
+
+  @Override
+  public void received(int from, int to, boolean fromTheDead, Message message) {
+    if (message instanceof Message.HeartbeatReply reply && reply.promisedNanos() > 0) {
+      long sentAt = rounds.sentAt(reply);
+      if (reply.term() == led[to] && gaveUp[to] < led[to] && sentAt >= endedAt[to]) {
+        // nine tenths of it, by a clock that is 5 % slow
+        counted[to][from] = Math.max(counted[to][from], sentAt + reply.promisedNanos() * 19 / 20);
+      }
+    } else if (message instanceof Message.Release) {
+      released[to] = Math.max(released[to], message.term());
+    } else if (isAsking(message)) {
+      Promise promise = running(to);
+      simulation.marks().hitIf(promise != null, ReadMark.ASKED_TO_VOTE_INSIDE_A_PROMISE);
+      simulation
+          .marks()
+          .hitIf(
+              promise != null && promise.life() < protocol.elections().lives(to),
+              ReadMark.PROMISE_OUTLIVED_ITS_PROCESS);
+    }
+  }
+
+  private @Nullable Promise running(int slot) {
+    Promise promise = promises[slot];
+    boolean runs =
+        promise != null
+            && promise.until() > simulation.now()
+            && promise.term() > released[slot]
+            && !protocol.isSpoilt(slot)
+            && Objects.equals(promise.directory(), protocol.foundings().directory(slot));
+    return runs ? promise : null;
+  }
+
+  private void promises(int slot, Message.HeartbeatReply reply) {
+    if (!isAllowed(slot, reply.promisedNanos()) && !protocol.isSpoilt(slot)) {
+      throw protocol.fail(
+          "PROMISE_IS_DURABLE",
+          slot,
+          "sends " + reply + ", no membership on its disk allows so much");
+    }
+    long until =
+        rounds.sentAt(reply) + reply.promisedNanos() * 19 / 20; // its clock may be 5 % fast
+    Promise before = running(slot);
+    if (before == null || before.until() < until) {
+      promises[slot] =
+          new Promise(
+              protocol.foundings().directory(slot),
+              protocol.elections().lives(slot),
+              reply.term(),
+              until);
+    }
+  }
+
+  /** Whether a start would find a bound of that length. */
+  private boolean isAllowed(int slot, long nanos) {
+    Membership founding = protocol.members().founding();
+    if (founding != null && founding.settings().leaseBoundNanos() >= nanos) {
+      return true;
+    }
+    TermRuns durable = protocol.node(slot).durable().log();
+    return protocol.members().in(durable, 0, durable.last()).stream()
+        .anyMatch(at -> at.membership().settings().leaseBoundNanos() >= nanos);
+  }
+
+  private void membershipAppended(long term) {
+    int leader = protocol.elections().leaderOf(term);
+    if (leader >= 0 && led[leader] == term) {
+      boolean ran = Arrays.stream(counted[leader]).anyMatch(until -> until > simulation.now());
+      simulation.marks().hitIf(ran, ReadMark.LEASE_ENDED_BY_A_MEMBERSHIP);
+      ends(leader);
+    }
+  }
+
+  private void ends(int leader) {
+    endedAt[leader] = simulation.now();
+    Arrays.setAll(counted[leader], voter -> Math.min(counted[leader][voter], simulation.now()));
+  }
+}

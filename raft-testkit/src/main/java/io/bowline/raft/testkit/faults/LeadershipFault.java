@@ -1,0 +1,134 @@
+package io.bowline.raft.testkit.faults;
+
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.network.FalseHints;
+import io.bowline.raft.testkit.simulation.FaultArea;
+import java.time.Duration;
+import java.util.List;
+import java.util.SortedSet;
+
+/** What moves a leadership on purpose, or would: transfers, priorities and hints that are false. */
+public sealed interface LeadershipFault extends Fault {
+  @Override
+  default FaultArea area() {
+    return FaultArea.OPERATOR;
+  }
+
+  /** Whom a transfer names, and who is asked. */
+  enum Aim {
+    /** The leader is asked for another voter. */
+    VOTER,
+    /** It is asked for the best one. */
+    BEST,
+    /** It is asked for any machine: itself, a learner, one that is no member. */
+    ANY_MACHINE,
+    /** It is asked for an id that nobody has. */
+    NOBODY,
+    /** Any node is asked, for a voter. */
+    AT_ANY_NODE
+  }
+
+  /** What happens in the middle of a hand-over. */
+  enum Mishap {
+    /** Nothing. */
+    NONE,
+    /** A second transfer is asked for. */
+    SECOND_ONE,
+    /** The successor's process is killed. */
+    SUCCESSOR_DIES,
+    /** The leader's is. */
+    LEADER_DIES,
+    /** The successor is cut off from the other nodes. */
+    SUCCESSOR_CUT_OFF,
+    /** The leader is, and its clients still reach it. */
+    LEADER_CUT_OFF,
+    /** What the leader says to the successor arrives when the fault is over. */
+    WORDS_LATE,
+    /** What the successor says to anybody does. */
+    REQUESTS_LATE
+  }
+
+  /** What is wrong with a node that is preferred. */
+  enum Vice {
+    /** Nothing. */
+    NONE,
+    /** It is killed and started again and again. */
+    CRASH_LOOP,
+    /** It gets no turn again and again. */
+    PAUSES,
+    /** Its disk stalls again and again. */
+    STALLS
+  }
+
+  /**
+   * An operator asks for a transfer.
+   *
+   * @param order decides the nodes, and at which word of the hand-over the mishap strikes
+   */
+  record Transfer(Aim aim, Mishap mishap, long order) implements LeadershipFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      return TroubledTransfer.begin(cluster, this);
+    }
+  }
+
+  /**
+   * A member gets that priority and keeps it; its vice lasts as long as the fault.
+   *
+   * @param gapNanos between two attacks of the vice, each of which lasts for a third of it
+   */
+  record Prefer(NodeId node, int priority, Vice vice, long gapNanos) implements LeadershipFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      List<String> attributes = List.of("preferred at " + cluster.simulation().now());
+      cluster
+          .operators()
+          .ask(
+              List.of(new MemberChange.Describe(node, priority, attributes)),
+              Duration.ofSeconds(2));
+      Storm storm = new Storm(cluster, cluster.slot(node));
+      if (vice != Vice.NONE) {
+        storm.later(gapNanos, () -> attack(cluster, storm));
+      }
+      return () -> {
+        storm.end();
+        if (vice == Vice.CRASH_LOOP) {
+          cluster.restart(cluster.slot(node));
+        }
+      };
+    }
+
+    private void attack(Cluster cluster, Storm storm) {
+      int slot = cluster.slot(node);
+      if (vice == Vice.CRASH_LOOP) {
+        cluster.crash(slot);
+        storm.later(gapNanos / 3, () -> cluster.restart(slot));
+      } else if (vice == Vice.PAUSES) {
+        cluster.pause(slot, gapNanos / 3);
+      } else {
+        cluster.stall(slot, gapNanos / 3);
+      }
+      storm.later(gapNanos, () -> attack(cluster, storm));
+    }
+  }
+
+  /** The transports of those nodes say that the leader is gone, whatever is true. */
+  record FalseHint(SortedSet<NodeId> told) implements LeadershipFault {
+    @Override
+    public FaultArea area() {
+      return FaultArea.NETWORK;
+    }
+
+    @Override
+    public Runnable strike(Cluster cluster) {
+      int leader = cluster.leaderSlot();
+      if (leader >= 0) {
+        told.forEach(
+            node -> FalseHints.tell(cluster.network(), cluster.slot(node), cluster.id(leader)));
+      }
+      return () -> {};
+    }
+  }
+}

@@ -1,0 +1,154 @@
+package io.bowline.raft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.cluster.ClusterSettings;
+import io.bowline.raft.testkit.faults.NetworkFault;
+import io.bowline.raft.testkit.simulation.SimulationFailure;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/**
+ * What each mode of reading gives where the leader is far, or gone. The election timeout is one
+ * second.
+ */
+class ReadStoriesTest {
+  private static final Duration T = Duration.ofSeconds(1);
+
+  private final SimulatedCluster cluster = SimulatedCluster.of(3);
+  private final SimulatedService<String, String> diary =
+      cluster.serve(Diary::new, Codec.utf8(), Codec.utf8());
+  private final NodeId leader = cluster.leader();
+  private final NodeId follower = cluster.followers().get(0);
+
+  private int slot(NodeId node) {
+    return cluster.cluster().slot(node);
+  }
+
+  private long now() {
+    return cluster.cluster().simulation().now();
+  }
+
+  private Outcome.Committed<String> write(String entry) {
+    return (Outcome.Committed<String>) diary.tryToWrite(entry);
+  }
+
+  private Outcome<String> readAt(NodeId node, ReadMode mode) {
+    return diary.at(node).tryToRead("", mode);
+  }
+
+  private static String reply(Outcome<String> outcome) {
+    assertThat(outcome).isInstanceOf(Outcome.Committed.class);
+    return ((Outcome.Committed<String>) outcome).reply();
+  }
+
+  private static Outcome.NotCommitted<String> refused(
+      Outcome<String> outcome, Class<? extends Refusal> why) {
+    assertThat(outcome).isInstanceOf(Outcome.NotCommitted.class);
+    Outcome.NotCommitted<String> not = (Outcome.NotCommitted<String>) outcome;
+    assertThat(not.refusal()).isInstanceOf(why);
+    return not;
+  }
+
+  private void leasesOn() {
+    cluster.change(
+        new MemberChange.Settings(
+            ClusterSettings.withLeases(GroupSettings.defaults(), T.toNanos())));
+    write("rain");
+    cluster.letPass(T);
+  }
+
+  /** KAFKA-20514. */
+  @Test
+  void aFollowerThatCannotReachTheLeaderRefusesInTimeAndAgesHonestly() {
+    Outcome.Committed<String> rain = write("rain");
+    assertThat(reply(readAt(follower, ReadMode.anyMember()))).isEqualTo("rain");
+    cluster.cluster().network().block(slot(follower), slot(leader), true);
+    cluster.cluster().network().block(slot(leader), slot(follower), true);
+    Outcome.Committed<String> sun = write("sun");
+
+    long before = now();
+    refused(readAt(follower, ReadMode.anyMember()), Refusal.Unconfirmed.class);
+    assertThat(now() - before).isLessThan(T.toNanos() * 12 / 10);
+    assertThat(reply(readAt(follower, ReadMode.atMostOld(T.multipliedBy(5))))).isEqualTo("rain");
+    assertThat(readAt(follower, ReadMode.atMostOld(T))).isInstanceOf(Outcome.NotCommitted.class);
+    assertThat(reply(readAt(follower, ReadMode.atLeast(rain)))).isEqualTo("rain");
+    assertThat(refused(readAt(follower, ReadMode.atLeast(sun)), Refusal.NotYet.class).refusal())
+        .isEqualTo(new Refusal.NotYet(sun.index(), rain.index()));
+
+    cluster.cluster().network().heal();
+    cluster.settle();
+    assertThat(reply(readAt(follower, ReadMode.anyMember()))).contains("sun");
+  }
+
+  @Test
+  void aFollowerWhoseQuestionsAreLostNamesTheLeaderThatItHears() {
+    write("rain");
+    cluster.strike(new NetworkFault.HalfOpen(follower, leader));
+
+    assertThat(refused(readAt(follower, ReadMode.anyMember()), Refusal.Unconfirmed.class).leader())
+        .isEqualTo(leader);
+  }
+
+  @Test
+  void aFollowersReadFindsTheNextLeader() {
+    write("rain");
+    cluster.settle();
+    cluster.crash(leader);
+    cluster.cluster().network().resetToTheDead();
+
+    assertThat(reply(readAt(follower, ReadMode.anyMember()))).isEqualTo("rain");
+  }
+
+  @Test
+  @SuppressWarnings("unchecked") // it serves the diary
+  void aFollowerThatIsFullSaysSoToAReadThatNeedsNoLeader() {
+    write("rain");
+    RaftNode<String, String> node =
+        (RaftNode<String, String>)
+            Objects.requireNonNull(cluster.cluster().node(slot(follower)).node());
+    CompletableFuture<Outcome<String>> last = node.read("", ReadMode.anyMember());
+    while (!last.isDone()) {
+      last = node.read("", ReadMode.anyMember());
+    }
+
+    refused(last.join(), Refusal.Overloaded.class);
+    refused(node.read("").join(), Refusal.NotLeader.class);
+  }
+
+  @Test
+  void aLeaseServesWithoutTheOthersUntilItEnds() {
+    leasesOn();
+
+    cluster.isolate(leader);
+
+    assertThat(reply(readAt(leader, ReadMode.lease()))).isEqualTo("rain");
+    write("sun");
+    assertThat(readAt(leader, ReadMode.lease())).isInstanceOf(Outcome.NotCommitted.class);
+  }
+
+  @Test
+  void outsideTheBoundOfClocksALeaseReadIsStaleAndTheCheckerSeesIt() {
+    leasesOn();
+    cluster.isolate(leader);
+
+    // at the clock itself, so that the checks do not know of it
+    cluster.cluster().node(slot(leader)).clock().suspend(20 * T.toNanos(), now());
+    write("sun");
+
+    assertThatThrownBy(() -> readAt(leader, ReadMode.lease()))
+        .isInstanceOf(SimulationFailure.class)
+        .hasMessageContainingAll("LINEARIZABLE", "Lease");
+  }
+}
