@@ -81,16 +81,16 @@ final class DialAttempt extends PeerStream {
 
       @Override
       public void onClose(Status status, Metadata trailers) {
-        boolean byPeer =
+        // First: to shut a channel down and to log take their time, and a fail-over waits for this.
+        hint(
             !isEnded()
-                && (peer() == null ? Channels.wasRefused(status) : Channels.wasReset(status));
+                && (peer() == null ? Channels.wasRefused(status) : Channels.wasReset(status)));
         outbox.close();
         channel.shutdownNow();
         if (!Channels.isOrderly(status)) {
           context.warnings.warn("peer gone", link.peer(), Channels.describe(status));
         }
         gone();
-        hint(byPeer);
         link.ended(DialAttempt.this);
       }
     };

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
@@ -13,6 +14,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -73,14 +75,17 @@ class RaftOverGrpcTest {
   }
 
   private RaftClient<String, Long> client() {
+    return builder().open();
+  }
+
+  private RaftClientBuilder<String, Long> builder() {
     return RaftClient.builder()
         .group(GROUP)
         .commands(Codec.utf8())
         .replies(Codec.int64())
         .addresses(hosts.stream().map(RaftHost::address).toList())
         .transport(clients)
-        .timeout(Duration.ofSeconds(30))
-        .open();
+        .timeout(Duration.ofSeconds(30));
   }
 
   private int leader() {
@@ -114,6 +119,30 @@ class RaftOverGrpcTest {
       assertThat(client.queryAndWait("word"))
           .isInstanceOfSatisfying(
               Outcome.Committed.class, read -> assertThat(read.reply()).isEqualTo(2_000L));
+    }
+  }
+
+  @Test
+  void aClientReadsItsWritesAtAFollowerAndElsewhereWhenThatIsGone() throws Exception {
+    RaftHost follower = hosts.get((leader() + 1) % hosts.size());
+    try (RaftClient<String, Long> client = builder().readFrom(follower.address()).open()) {
+      for (long count = 1; count <= 2; count++) {
+        Outcome.Committed<Long> written = (Outcome.Committed<Long>) client.submitAndWait("word");
+        for (ReadMode mode :
+            List.of(
+                ReadMode.atLeast(written),
+                ReadMode.anyMember(),
+                ReadMode.atMostOld(Duration.ofNanos(1)))) {
+          assertThat(client.queryAndWait("word", mode))
+              .as("%s", mode)
+              .extracting("reply")
+              .isEqualTo(count);
+        }
+        follower.close();
+      }
+
+      assertThat(client.queryAndWait("word", ReadMode.lease()).toString())
+          .contains("Invalid", "leaseBound");
     }
   }
 

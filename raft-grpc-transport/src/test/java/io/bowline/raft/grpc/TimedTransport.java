@@ -62,6 +62,11 @@ record TimedTransport(Transport real, Queue<Long> callbackNanos) implements Tran
     }
 
     @Override
+    public void gone(GroupId group, NodeId peer, long connection) {
+      host.gone(group, peer, connection);
+    }
+
+    @Override
     public void received(GroupId group, Peer from, Message message) {
       timed(() -> host.received(group, from, message));
     }
