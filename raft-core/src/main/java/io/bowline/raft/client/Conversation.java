@@ -273,6 +273,7 @@ final class Conversation {
       if (!link.address.equals(hint)) {
         queue.repeatAll(link);
       }
+      link.follows = link.greeted && elsewhere.refusal() instanceof Refusal.NotLeader;
       route.redirect(link, hint);
     } else if (rest && link == route.current()) {
       route.pause();

@@ -55,6 +55,11 @@ final class LeaderCache {
     return addresses;
   }
 
+  /** As a node has last told them; empty before. */
+  List<String> members() {
+    return members;
+  }
+
   /** Whether a node named the target as the leader; otherwise it is a guess. */
   boolean isHinted() {
     return hinted;

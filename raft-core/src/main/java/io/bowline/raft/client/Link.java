@@ -27,6 +27,9 @@ final class Link implements ClientTransport.Listener {
   /** Its node has answered as a leader does. */
   boolean hasLed;
 
+  /** Its node has last answered that it does not lead: nothing is wrong with the link. */
+  boolean follows;
+
   /** Under way on this link; without an answer to it nothing else is asked. */
   @Nullable Call greeting;
 
@@ -68,6 +71,13 @@ final class Link implements ClientTransport.Listener {
     if (there != null) {
       there.close();
     }
+  }
+
+  /** Nothing is known of its node's role any more. */
+  void forgetRole() {
+    leaderRequest = 0;
+    hasLed = false;
+    follows = false;
   }
 
   /** Not open yet, or something asked is not answered. */

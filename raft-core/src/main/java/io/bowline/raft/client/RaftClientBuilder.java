@@ -29,6 +29,7 @@ public final class RaftClientBuilder<C, R> {
   private @Nullable Codec<?> replies;
   private List<String> addresses = List.of();
   private @Nullable String readFrom;
+  private boolean standby;
   private @Nullable ClientTransport transport;
   private @Nullable ClientEnvironment environment;
   private @Nullable Executor callbacks;
@@ -101,6 +102,21 @@ public final class RaftClientBuilder<C, R> {
    */
   public RaftClientBuilder<C, R> readFrom(String address) {
     readFrom = requireNonNull(address, "address");
+    return this;
+  }
+
+  /**
+   * Whether the client stays connected to all members, not to the leader alone; off by default.
+   * When the leader changes it then asks the next one at once. Without it all clients connect anew
+   * at that moment, which takes longer than a hand-over does. It costs an idle connection to each
+   * member, and while the client is in use an attempt to connect to each one that is down, every
+   * one to two {@link #attemptTimeout}s.
+   *
+   * @param value whether it does
+   * @return this builder
+   */
+  public RaftClientBuilder<C, R> standby(boolean value) {
+    standby = value;
     return this;
   }
 
@@ -273,6 +289,7 @@ public final class RaftClientBuilder<C, R> {
         requireNonNull(group),
         List.copyOf(new LinkedHashSet<>(addresses)),
         readFrom,
+        standby,
         timeout.toNanos(),
         attemptTimeout.toNanos(),
         backOff.toNanos(),

@@ -29,6 +29,7 @@ final class Route {
   /** Where it would rather be, if it does not look for a leader. */
   private final @Nullable Home home;
 
+  private final @Nullable Standby standby;
   private final LeaderCache leaders;
   private final RetryPolicy retries;
   private final List<Link> lingering = new ArrayList<>();
@@ -53,6 +54,10 @@ final class Route {
     this.loop = loop;
     this.counters = counters;
     this.home = home;
+    this.standby =
+        limits.standby() && home == null
+            ? new Standby(random, limits.attemptTimeoutNanos(), nowNanos)
+            : null;
     List<String> given =
         home == null
             ? limits.addresses()
@@ -84,13 +89,27 @@ final class Route {
     }
     Link link = current;
     if (link == null) {
-      Link next = new Link(leaders.target(), home != null, loop, now);
-      next.probing = !leaders.isHinted();
-      current = next;
-      connect(next);
-      return null;
+      link = turnTo(leaders.target());
+    } else if (standby != null && link.hasLed) {
+      for (String member : standby.missing(leaders.members(), link.address, now)) {
+        Link idle = new Link(member, false, loop, now);
+        standby.keep(idle);
+        connect(idle);
+      }
     }
     return link.writable ? link : null;
+  }
+
+  private Link turnTo(String address) {
+    Link idle = standby == null ? null : standby.take(address, now);
+    Link next = idle == null ? new Link(address, home != null, loop, now) : idle;
+    next.forgetRole();
+    next.probing = !leaders.isHinted();
+    current = next;
+    if (idle == null) {
+      connect(next);
+    }
+    return next;
   }
 
   /**
@@ -208,6 +227,9 @@ final class Route {
     link.closed = true;
     if (link != current) {
       lingering.remove(link);
+      if (standby != null) {
+        standby.lost(link);
+      }
       return false;
     }
     // The first time it may have been the connection alone: a hint to it is followed after a pause.
@@ -256,10 +278,18 @@ final class Route {
   private void leave(Link link) {
     current = null;
     if (link.inFlight.isEmpty()) {
-      link.close();
+      release(link);
     } else {
       link.lingerUntilNanos = now + limits.attemptTimeoutNanos();
       lingering.add(link);
+    }
+  }
+
+  private void release(Link link) {
+    if (standby != null && link.follows && link.inFlight.isEmpty()) {
+      standby.keep(link);
+    } else {
+      link.close();
     }
   }
 
@@ -273,12 +303,13 @@ final class Route {
       Link link = links.next();
       if (link.inFlight.isEmpty() || link.lingerUntilNanos - now <= 0) {
         links.remove();
-        link.close();
+        release(link);
       }
     }
   }
 
   void closeAll() {
+    closeStandby();
     if (home != null) {
       home.dropScout();
     }
@@ -292,11 +323,18 @@ final class Route {
 
   /** Closes all but the current link, which may linger for one last answer. */
   void closeAllButCurrent() {
+    closeStandby();
     lingering.forEach(Link::close);
     lingering.clear();
     Link link = current;
     if (link != null) {
       leave(link);
+    }
+  }
+
+  private void closeStandby() {
+    if (standby != null) {
+      standby.close();
     }
   }
 

@@ -172,6 +172,7 @@ final class FaultyGroup implements ClientTransport {
         return; // it was still in the pipe
       }
       if (request instanceof ClientRequest.Greet && !fault()) {
+        answer(new ClientReply.Members(new FoundingId(1, 2), 1, ADDRESSES));
         answer(apply(request));
       } else if (!address.equals(leader)) {
         String hint = fault() ? ADDRESSES.get(random.nextInt(3)) : leader;

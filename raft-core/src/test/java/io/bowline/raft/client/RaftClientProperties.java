@@ -105,6 +105,7 @@ class RaftClientProperties {
               .timeout(TIMEOUT)
               .attemptTimeout(Duration.ofMillis(300))
               .maxInFlight(32)
+              .standby(seed % 2 == 0)
               .open();
     }
 

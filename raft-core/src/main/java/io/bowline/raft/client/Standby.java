@@ -1,0 +1,82 @@
+package io.bowline.raft.client;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The idle links of a client to members that do not lead, one to each at most: whichever of them
+ * leads next is asked without connecting first. Nothing is under way on them.
+ */
+final class Standby {
+  private final Map<String, Link> links = new LinkedHashMap<>();
+  private final RandomGenerator random;
+  private final long intervalNanos;
+  private long dueNanos;
+  private boolean isOver;
+
+  /** Links that are missing are made about once in that interval. */
+  Standby(RandomGenerator random, long intervalNanos, long nowNanos) {
+    this.random = random;
+    this.intervalNanos = intervalNanos;
+    this.dueNanos = nowNanos;
+  }
+
+  /** The open link to that address, which is idle no longer; null if there is none. */
+  @Nullable Link take(String address, long nowNanos) {
+    putOff(nowNanos); // a leader is looked for: all of its clients are busy with that
+    Link link = links.remove(address);
+    if (link == null || link.open) {
+      return link;
+    }
+    link.close();
+    return null;
+  }
+
+  /** A link that owes nothing, and is not needed now. */
+  void keep(Link link) {
+    if (isOver || link.closed || links.putIfAbsent(link.address, link) != null) {
+      link.close();
+    }
+  }
+
+  void lost(Link link) {
+    links.remove(link.address, link);
+  }
+
+  /**
+   * If it is time: closes the links to those that are no members, and those that have not opened
+   * since the last time.
+   *
+   * @return the members to which links are to be made now
+   */
+  List<String> missing(List<String> members, String leader, long nowNanos) {
+    if (isOver || dueNanos - nowNanos > 0) {
+      return List.of();
+    }
+    putOff(nowNanos);
+    closeIf(link -> !link.open || !members.contains(link.address));
+    return members.stream().filter(one -> !one.equals(leader) && !links.containsKey(one)).toList();
+  }
+
+  /** For good. */
+  void close() {
+    isOver = true;
+    closeIf(link -> true);
+  }
+
+  /** Clients that have lost a node together do not dial it together. */
+  private void putOff(long nowNanos) {
+    dueNanos = nowNanos + intervalNanos + random.nextLong(intervalNanos);
+  }
+
+  private void closeIf(Predicate<Link> isUseless) {
+    for (Link link : links.values().stream().filter(isUseless).toList()) {
+      links.remove(link.address);
+      link.close();
+    }
+  }
+}
