@@ -4,12 +4,17 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Outcome.Committed;
 import io.bowline.raft.model.Outcome.NotCommitted;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.runtime.ReplyBuffer;
+import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,6 +100,31 @@ class HandOverTest {
         .isInstanceOfSatisfying(
             TransferOutcome.Refused.class,
             no -> assertThat(no.reason()).isEqualTo(TransferOutcome.Reason.NOT_SERVED));
+  }
+
+  @Test
+  void aLeaderThatIsClosedStaysToTellItsClientsWhereToGo() {
+    NodeId old = hosts.leader();
+    Greetings connection = new Greetings();
+    ReplySink client =
+        new ReplySink() {
+          @Override
+          public void reply(List<ClientReply> replies) {}
+
+          @Override
+          public Greetings greetings() {
+            return connection;
+          }
+        };
+    ClientRequest greet =
+        new ClientRequest.Greet(1, hosts.node(old).group(), SECONDS.toNanos(5), null);
+    hosts.node(old).requests(List.of(greet), connection, new ReplyBuffer(client));
+    long begin = System.nanoTime();
+
+    hosts.close(old);
+
+    assertThat(Duration.ofNanos(System.nanoTime() - begin))
+        .isGreaterThanOrEqualTo(ThreeHosts.ELECTION_TIMEOUT.dividedBy(10));
   }
 
   @Test

@@ -48,6 +48,13 @@ public final class ClientNews {
         });
   }
 
+  /** Whether a client is connected. Any thread. */
+  boolean hasAudience() {
+    synchronized (audience) {
+      return !audience.isEmpty();
+    }
+  }
+
   /** That membership is the newest one that is known to be committed. One thread at a time. */
   void committed(FoundingId founding, long index, Membership membership) {
     List<String> addresses = membership.members().stream().map(Member::address).distinct().toList();

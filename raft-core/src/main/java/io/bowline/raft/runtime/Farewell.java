@@ -6,8 +6,8 @@ import io.bowline.raft.model.NodeRole;
 
 /**
  * The last steps of a leader that is closed (protocol 28): it says that it does not serve, hands
- * over, and follows its successor until its own callers are answered. Nothing of that takes longer
- * than an election timeout and a quarter.
+ * over, and follows its successor until its own callers are answered and its clients have gone
+ * there. Nothing of that takes longer than an election timeout and a quarter.
  */
 final class Farewell {
   private final NodeStages stages;
@@ -78,10 +78,16 @@ final class Farewell {
     if (!hasBegun || shared.held.isInUse()) {
       return;
     }
-    if (leads() || shared.reports.view().leader() == null || shared.pending.isEmpty()) {
+    if (leads() || shared.reports.view().leader() == null) {
       end.run();
-    } else {
+    } else if (!shared.pending.isEmpty()) {
       patience.by(now + timeoutNanos / 4);
+    } else if (shared.news.hasAudience()) {
+      // A client that is told who leads goes there at once. One that finds its connection gone
+      // pauses and guesses, and meets a successor that is busy with the loss of a peer.
+      patience.by(now + timeoutNanos / 10);
+    } else {
+      end.run();
     }
   }
 
