@@ -59,6 +59,7 @@ public final class GrpcTransport implements Transport {
     }
     PeerContext started =
         new PeerContext(local, handler, limits, warnings, timer, this::seen, this::getsSnapshots);
+    Rehearsal.once();
     GrpcListener open = GrpcListener.open(listen, started);
     listener = open;
     address = reachable(open.port());
