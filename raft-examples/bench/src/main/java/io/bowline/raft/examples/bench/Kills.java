@@ -35,7 +35,7 @@ final class Kills implements Callable<Integer> {
     Bounds bounds = new Bounds();
     List<Long> gaps = new ArrayList<>();
     try (BenchCluster cluster = restarts.cluster();
-        OpenLoop load = new OpenLoop(cluster)) {
+        OpenLoop load = new OpenLoop(cluster, restarts.standby)) {
       load.start(restarts.rate, restarts.warmup);
       System.out.println(
           "| kill | leader | terms | gap ms | while its JVM starts ms | while it catches up ms |\n|---|---|---|---|---|---|");

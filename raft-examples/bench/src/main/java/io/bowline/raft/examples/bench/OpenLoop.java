@@ -41,7 +41,7 @@ final class OpenLoop implements AutoCloseable {
   private volatile String lastFailure = "";
 
   /** Nobody else may write from now on. */
-  OpenLoop(BenchCluster cluster) throws IOException, InterruptedException {
+  OpenLoop(BenchCluster cluster, boolean standby) throws IOException, InterruptedException {
     this.cluster = cluster;
     this.countBefore = count(cluster.client);
     for (int i = 0; i < CLIENTS; i++) {
@@ -50,6 +50,7 @@ final class OpenLoop implements AutoCloseable {
               .clients()
               .transport(pace.transport())
               .callbackExecutor(Runnable::run)
+              .standby(standby)
               .timeout(DEADLINE)
               .maxInFlight(IN_FLIGHT)
               .open());

@@ -39,9 +39,10 @@ final class ReadModes implements Callable<Integer> {
 
   @Option(
       names = "--spread",
-      defaultValue = "64",
+      split = ",",
+      defaultValue = "64,1024",
       description = "Outstanding of each of the three clients that read at once.")
-  int spread;
+  List<Integer> spread = List.of();
 
   @Option(names = "--seconds", defaultValue = "0.6", description = "Of each window.")
   double seconds;
@@ -63,6 +64,7 @@ final class ReadModes implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     List<String> flags = new ArrayList<>(jvm);
     flags.add(BenchNode.leaseFlag(LEASE_MILLIS));
+    flags.add("-XX:-UseDynamicNumberOfCompilerThreads"); // the time of one that ends would count
     Bounds bounds = new Bounds();
     try (BenchCluster cluster = new BenchCluster(directory, 3, flags);
         GrpcClientTransport transport = GrpcClientTransport.create()) {
@@ -75,7 +77,7 @@ final class ReadModes implements Callable<Integer> {
       IntFunction<RaftClient<byte[], Long>> behindLeader =
           by -> open(cluster, transport, (leader + by) % 3);
       planModes(cluster.client, behindLeader.apply(1), ReadMode.atLeast(written));
-      planSpread(behindLeader);
+      spread.forEach(each -> planSpread(behindLeader, each));
       measure(cluster);
       clients.forEach(RaftClient::close);
       System.out.println(
@@ -118,25 +120,25 @@ final class ReadModes implements Callable<Integer> {
     }
   }
 
-  private void planSpread(IntFunction<RaftClient<byte[], Long>> behindLeader) {
+  private void planSpread(IntFunction<RaftClient<byte[], Long>> behindLeader, int each) {
     Series together =
         add(
             "`anyMember`, all at the leader",
-            spread,
+            each,
             Stream.of(0, 0, 0)
                 .map(by -> read(behindLeader.apply(by), ReadMode.anyMember()))
                 .toList());
     Series apart =
         add(
             "`anyMember`, one at each node",
-            spread,
+            each,
             Stream.of(0, 1, 2)
                 .map(by -> read(behindLeader.apply(by), ReadMode.anyMember()))
                 .toList());
     checks.add(
         bounds ->
             bounds.atMost(
-                "servers' CPU a read, one at each node / all at the leader",
+                "servers' CPU a read, one at each node / all at the leader, 3 x " + each,
                 apart.over(together, Series.Window::cpuMicros),
                 SPREAD_CPU));
   }

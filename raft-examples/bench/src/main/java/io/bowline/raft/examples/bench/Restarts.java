@@ -28,6 +28,13 @@ final class Restarts {
   @Option(names = "--lease-millis", defaultValue = "0", description = "leaseBound; 0: no leases.")
   long leaseMillis;
 
+  @Option(
+      names = "--standby",
+      arity = "1",
+      defaultValue = "true",
+      description = "Whether the clients stay connected to all nodes.")
+  boolean standby;
+
   @Option(names = "--warmup", defaultValue = "10", description = "Seconds of rising load.")
   double warmup;
 
@@ -41,7 +48,11 @@ final class Restarts {
     List<String> flags = new ArrayList<>(jvm);
     flags.add(BenchNode.leaseFlag(leaseMillis));
     System.out.printf(
-        Locale.ROOT, "%,d writes/s, leaseBound %d ms, warming up%n", rate, leaseMillis);
+        Locale.ROOT,
+        "%,d writes/s, leaseBound %d ms, standby %b; warming up%n",
+        rate,
+        leaseMillis,
+        standby);
     return new BenchCluster(directory, 3, flags);
   }
 

@@ -33,7 +33,7 @@ final class RollingRestarts implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     Bounds bounds = new Bounds();
     try (BenchCluster cluster = restarts.cluster();
-        OpenLoop load = new OpenLoop(cluster)) {
+        OpenLoop load = new OpenLoop(cluster, restarts.standby)) {
       load.start(restarts.rate, restarts.warmup);
       System.out.println(
           "| round | node | was | ended after ms | gap ms | while its JVM starts ms | while it catches up ms |\n|---|---|---|---|---|---|---|");

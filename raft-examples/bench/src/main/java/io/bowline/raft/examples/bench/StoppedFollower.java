@@ -96,7 +96,7 @@ final class StoppedFollower implements Callable<Integer> {
       int offered = rate > 0 ? rate : maximum / 2;
       System.out.printf(
           Locale.ROOT, "32 B x 64 reach %,d writes/s; offered: %,d%n", maximum, offered);
-      try (OpenLoop load = new OpenLoop(cluster)) {
+      try (OpenLoop load = new OpenLoop(cluster, false)) {
         load.start(offered, warmup / 3);
         measure(cluster, load, bounds);
         load.end(bounds);
