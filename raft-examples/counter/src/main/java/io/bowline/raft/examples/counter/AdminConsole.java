@@ -10,6 +10,7 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.TransferOutcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,7 @@ import java.util.function.Consumer;
 final class AdminConsole {
   static final String HELP =
       """
-      members | cancel
+      members | cancel | transfer [ID]
       add ID HOST:PORT | add-learner ID HOST:PORT | replace OLD ID HOST:PORT | move ID HOST:PORT
       promote ID | demote ID | remove ID | remove-learner ID | describe ID PRIORITY [ATTRIBUTE...]
       set session-seconds|sessions|replies-per-session|reply-bytes|lease-millis NUMBER
@@ -70,6 +71,10 @@ final class AdminConsole {
     } else if (words.equals(List.of("cancel"))) {
       admin.cancel();
       return completedFuture("the wish that waits here, if any, is cancelled");
+    }
+    if (!words.isEmpty() && words.get(0).equals("transfer") && words.size() <= 2) {
+      return (words.size() == 1 ? admin.transfer() : admin.transfer(id(words, 1)))
+          .thenApply(AdminConsole::told);
     }
     return wish(admin, words).thenApply(AdminConsole::text);
   }
@@ -145,6 +150,15 @@ final class AdminConsole {
     }
     return new GroupSettings(
         lifetime, sessions, replies, bytes, lease, old.featureLevel(), old.applicationLevel());
+  }
+
+  private static String told(TransferOutcome outcome) {
+    if (outcome instanceof TransferOutcome.Done done) {
+      return "done: " + done.leader() + " leads in term " + done.term();
+    } else if (outcome instanceof TransferOutcome.Refused refused) {
+      return "refused " + refused.reason() + ": " + refused.message();
+    }
+    return "unknown: " + ((TransferOutcome.Unknown) outcome).reason();
   }
 
   private static String text(MembershipOutcome outcome) {

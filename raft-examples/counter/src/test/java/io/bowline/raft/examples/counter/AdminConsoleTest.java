@@ -79,6 +79,16 @@ class AdminConsoleTest {
   }
 
   @Test
+  void leadershipGoesWhereItIsTold() throws RaftException {
+    group(second).join();
+    assertThat(type("add n2 " + second.address())).startsWith("done");
+
+    assertThat(type("transfer n1")).startsWith("refused SELF: ");
+    assertThat(type("transfer n2")).startsWith("done: n2 leads in term ");
+    assertThat(type("transfer")).startsWith("refused NOT_LEADER: ");
+  }
+
+  @Test
   void aSettingChangesAloneAndAWishThatWaitsIsCancelled() {
     assertThat(type("set sessions 77")).startsWith("done");
     assertThat(type("set session-seconds 5")).startsWith("done");

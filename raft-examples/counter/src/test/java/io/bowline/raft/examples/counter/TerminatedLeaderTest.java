@@ -1,0 +1,35 @@
+package io.bowline.raft.examples.counter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.examples.lab.NodeProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** SIGTERM ends the counter's own program in good order. */
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
+class TerminatedLeaderTest {
+  private static final List<String> FLAGS =
+      List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dbowline.log=INFO");
+
+  @Test
+  void aLeaderHandsOverBeforeItsProcessEnds() throws IOException {
+    try (ChangingCluster cluster = new ChangingCluster("terminated-leader", FLAGS)) {
+      cluster.found();
+      cluster.wish("set sessions 77"); // it is committed: a successor is there
+      int old = cluster.leader();
+      NodeProcess process = cluster.nodes.process(old);
+
+      process.terminate();
+
+      assertThat(process.awaitExit(30)).isTrue();
+      String next = cluster.nodes.name(cluster.leader());
+      assertThat(Files.readString(cluster.nodes.log(old)))
+          .containsSubsequence("hands over the leadership", "role=\"FOLLOWER\" leader=\"" + next);
+    }
+  }
+}
