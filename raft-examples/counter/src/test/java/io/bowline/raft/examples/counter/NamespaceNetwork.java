@@ -138,16 +138,15 @@ final class NamespaceNetwork implements Network {
     run("tc qdisc replace dev bowline-o" + node + " root tbf" + line);
   }
 
-  /** That node's senders fill a queue until packets are lost, as those of most machines do. */
-  void cubic(int node) throws IOException {
-    run(
-        "ip -n "
-            + name(node)
-            + " route change "
-            + NET
-            + "0/24 dev bowline-i"
-            + node
-            + " congctl cubic");
+  /**
+   * The congestion control of all connections that nodes make from now on. Reno fills a queue until
+   * packets are lost; cubic and BBR mostly stop before.
+   */
+  void congestionControl(String name) throws IOException {
+    for (int node = 0; node < size; node++) {
+      String route = NET + "0/24 dev bowline-i" + node;
+      run("ip -n " + name(node) + " route change " + route + " congctl " + name);
+    }
   }
 
   /** All that was dropped arrives again. */

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * A slow line with a deep queue in front of it: a sender that fills the queue makes its own
- * heartbeats wait for seconds. Whatever has to pass, they come within an election timeout.
+ * heartbeats wait for seconds. They must come within an election timeout.
  */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -38,9 +38,6 @@ class SlowLineTest {
   void needsNamespaces() throws IOException {
     assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
     network = new NamespaceNetwork(ChaosCluster.SIZE);
-    for (int node = 0; node < ChaosCluster.SIZE; node++) {
-      network.cubic(node);
-    }
   }
 
   @Test
@@ -54,12 +51,16 @@ class SlowLineTest {
     assertThat(catchUp("by a snapshot", options).number("snapshot")).isPositive();
   }
 
+  /** An entry is one message, which no window cuts: here it is TCP that keeps the queue short. */
   @Test
   void anEntryOfFourMebibytesReachesBothFollowers() throws Exception {
+    network.congestionControl("cubic");
     try (ChaosCluster cluster = new ChaosCluster("slow-line", "real", network);
         RaftClient<Command, List<Count>> client = client()) {
       int leader = cluster.awaitLeader();
       long term = cluster.term(leader);
+      write(
+          client, ENTRY_BYTES); // it has found the leader: the large one goes to no follower first
       int[] followers = IntStream.range(0, ChaosCluster.SIZE).filter(n -> n != leader).toArray();
       for (int follower : followers) {
         network.throttle(follower, BYTES_PER_SECOND, QUEUE_SECONDS);
@@ -78,6 +79,7 @@ class SlowLineTest {
 
   /** What the follower says of itself when it has caught up. */
   private Report catchUp(String how, List<String> options) throws Exception {
+    network.congestionControl("reno"); // only the leader's window keeps the queue short
     try (ChaosCluster cluster = new ChaosCluster("slow-line", "real", network, node -> options);
         RaftClient<Command, List<Count>> client = client()) {
       cluster.nodes.startAll();
