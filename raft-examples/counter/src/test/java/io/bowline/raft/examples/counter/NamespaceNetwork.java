@@ -35,7 +35,8 @@ final class NamespaceNetwork implements Network {
     this.size = size;
     this.hosts = IntStream.rangeClosed(1, size).toArray();
     remove(); // what a killed run left
-    run("ip link add " + BRIDGE + " type bridge");
+    // an address of its own: else it has a port's, and changes it when that one is unplugged
+    run("ip link add " + BRIDGE + " address 02:00:00:00:61:fe type bridge");
     run("ip addr add " + NET + "254/24 dev " + BRIDGE);
     run("ip link set " + BRIDGE + " up");
     for (int node = 0; node < size; node++) {

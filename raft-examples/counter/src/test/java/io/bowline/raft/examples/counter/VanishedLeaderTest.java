@@ -27,7 +27,12 @@ class VanishedLeaderTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = ChaosCluster.ELECTION_TIMEOUT;
   private static final List<String> FLAGS =
-      List.of("-Xms512m", "-Xmn16m", "-XX:+AlwaysPreTouch", "-XX:MetaspaceSize=256m");
+      List.of(
+          "-Xms512m",
+          "-Xmn16m",
+          "-XX:+AlwaysPreTouch",
+          "-XX:MetaspaceSize=256m",
+          "-Dbowline.log=INFO");
 
   @Test
   void writesGoOnAfterOneToTwoElectionTimeouts() throws Exception {
