@@ -27,7 +27,7 @@ public final class HandOverChecks implements SimulatedNetwork.Observer {
     final long term;
     final long[] matched;
     final boolean[] released;
-    final long[] toldAt;
+    final boolean[] wasTold;
 
     /** Since when it has not yielded. */
     long steadySince;
@@ -41,7 +41,7 @@ public final class HandOverChecks implements SimulatedNetwork.Observer {
       this.term = term;
       this.matched = new long[nodes];
       this.released = new boolean[nodes];
-      this.toldAt = new long[nodes];
+      this.wasTold = new boolean[nodes];
       this.steadySince = now;
     }
   }
@@ -51,6 +51,7 @@ public final class HandOverChecks implements SimulatedNetwork.Observer {
   private final NodeBounds[] settings;
   private final IntPredicate hasReason;
   private final Lead[] leads;
+  private final int[][] told;
 
   /**
    * Of nodes with those settings.
@@ -68,12 +69,13 @@ public final class HandOverChecks implements SimulatedNetwork.Observer {
     this.settings = settings;
     this.hasReason = hasReason;
     this.leads = new Lead[settings.length];
+    this.told = new int[settings.length][settings.length];
     Arrays.setAll(leads, slot -> new Lead(0, settings.length, 0));
   }
 
-  /** Whether the one has told the other to take over since then. */
-  public boolean hasTold(int leader, int successor, long since) {
-    return leads[leader].toldAt[successor] >= since;
+  /** How often the one has told the other to take over, as a voter and in all its terms. */
+  public int told(int leader, int successor) {
+    return told[leader][successor];
   }
 
   @Override
@@ -92,11 +94,10 @@ public final class HandOverChecks implements SimulatedNetwork.Observer {
       requireReason(from, to, lead, message);
       if (message instanceof Message.TimeoutNow) {
         requireReady(from, to, lead);
+        simulation.marks().hitIf(lead.wasTold[to], HandOverMark.TIMEOUT_NOW_AGAIN);
+        lead.wasTold[to] = true;
+        told[from][to]++;
       }
-    }
-    if (message instanceof Message.TimeoutNow) {
-      simulation.marks().hitIf(lead.toldAt[to] > 0, HandOverMark.TIMEOUT_NOW_AGAIN);
-      lead.toldAt[to] = simulation.now();
     }
   }
 

@@ -160,6 +160,13 @@ public final class History<C, R> {
     return invoked(slot, questions.next(query, random, serial), serial);
   }
 
+  /** The same for a query in that mode. */
+  public Call<C> invoked(int slot, ReadMode mode, Prng random) {
+    long serial = calls.size() + 1L;
+    Request<C> request = questions.next(true, random, serial);
+    return invoked(slot, request, serial, request.query() ? mode : ReadMode.linearizable());
+  }
+
   /** The same, and a query in any mode: {@link Call#mode()} says in which. */
   public Call<C> invokedInAnyMode(int slot, boolean query, Prng random) {
     long serial = calls.size() + 1L;

@@ -25,6 +25,11 @@ public final class ReadModes {
     hasLeases = on;
   }
 
+  /** Whether the group has them now. */
+  public boolean hasLeases() {
+    return hasLeases.getAsBoolean();
+  }
+
   /** Whether it says that the group has no leases. */
   public static boolean hasNoLeases(Refusal refusal) {
     return refusal instanceof Refusal.Invalid invalid && invalid.detail().contains("leaseBound");
@@ -34,7 +39,7 @@ public final class ReadModes {
   ReadMode next(ReadMode.@Nullable AtLeast newest) {
     int drawn = areMixed ? random.nextInt(20) : 0;
     if (drawn < 11) {
-      boolean byLease = drawn > 3 && (hasLeases.getAsBoolean() || random.nextInt(32) == 0);
+      boolean byLease = drawn > 3 && (hasLeases() || random.nextInt(32) == 0);
       return byLease ? ReadMode.lease() : ReadMode.linearizable();
     }
     if (drawn < 14 || newest == null) {

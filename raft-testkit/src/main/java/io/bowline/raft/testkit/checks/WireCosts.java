@@ -43,6 +43,9 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     /** When it has last asked whether its window has arrived. */
     private long doubtedAt = NEVER;
 
+    /** The transport has not taken its last message: the next one is a probe. */
+    private boolean wasRefused;
+
     /** When an answer has last matched. */
     private long matchedAt = NEVER;
 
@@ -214,6 +217,7 @@ public final class WireCosts implements SimulatedNetwork.Observer {
       stream.movedBefore = now;
     }
     EntryBatch entries = append.entries();
+    stream.wasRefused = false;
     stream.sentBefore = stream.sent;
     stream.sentBeforeAt = stream.sentAt;
     stream.sent = entries.isEmpty() ? append.prev().index() : entries.lastIndex();
@@ -223,7 +227,8 @@ public final class WireCosts implements SimulatedNetwork.Observer {
 
   /** Whether it asks if the window has arrived: nothing, behind all that was sent. */
   private static boolean isDoubt(Stream stream, Message.AppendEntries append) {
-    return append.entries().isEmpty()
+    return !stream.wasRefused
+        && append.entries().isEmpty()
         && append.prev().index() == stream.sent
         && !stream.probing
         && !stream.window.isEmpty();
@@ -264,8 +269,11 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     Stream stream = streams[from][to];
     if (message instanceof Message.AppendEntries append
         && stream != null
-        && !isLate(stream, append.term(), append.replication())
-        && stream.doubtedAt != simulation.now()) {
+        && !isLate(stream, append.term(), append.replication())) {
+      stream.wasRefused = true;
+      if (stream.doubtedAt == simulation.now()) {
+        return; // that was no part of the window
+      }
       stream.window.removeLast();
       stream.losses = 0;
       stream.sent = stream.sentBefore;

@@ -167,10 +167,12 @@ final class CalmCalls implements CalmListener, CallsInCalm {
     return asked;
   }
 
-  /** A client whose nearest node takes no part has to give it up first, again and again. */
+  /**
+   * A node that is added in calm catches up first; a client may have to give its nearest one up.
+   */
   private boolean asksAnOutsider(int slot) {
     int nearest =
-        slot < cluster.size() ? -1 : cluster.clients().get(slot - cluster.size()).nearest();
+        slot < cluster.size() ? slot : cluster.clients().get(slot - cluster.size()).nearest();
     return nearest >= 0 && !cluster.calm().takesPart(nearest);
   }
 

@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.cluster;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Reach;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.testkit.checks.Call;
 import io.bowline.raft.testkit.checks.History;
@@ -128,8 +129,16 @@ final class Embedder<C, R> {
                 });
   }
 
+  /** In a moment: its node has just given up its lease. */
+  void readByLease() {
+    after(1, () -> simulation.run(() -> ask(history.invoked(slot, ReadMode.lease(), random))));
+  }
+
   private void ask(boolean query) {
-    Call<C> call = history.invokedInAnyMode(slot, query, random);
+    ask(history.invokedInAnyMode(slot, query, random));
+  }
+
+  private void ask(Call<C> call) {
     call.endsWithin(ServedGroup.PROPOSAL_TIMEOUT.toNanos());
     CompletableFuture<Outcome<R>> future;
     try {

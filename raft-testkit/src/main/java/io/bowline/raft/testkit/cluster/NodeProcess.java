@@ -86,6 +86,13 @@ final class NodeProcess {
     }
   }
 
+  /** The first group's embedder does so in a moment. */
+  void readByLease() {
+    if (!groups.isEmpty()) {
+      groups.get(0).readByLease();
+    }
+  }
+
   /** Whether it keeps to its bounds. */
   void census(BoundsChecks bounds) {
     if (environment != null && !life.isDead()) {

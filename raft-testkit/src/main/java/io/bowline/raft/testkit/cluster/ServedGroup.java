@@ -96,6 +96,10 @@ public final class ServedGroup<C, R> {
     return toldMembership;
   }
 
+  void readByLease() {
+    embedder.readByLease();
+  }
+
   void askInCalm() {
     calmCaller.calmBegins();
   }

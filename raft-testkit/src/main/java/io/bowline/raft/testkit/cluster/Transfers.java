@@ -32,6 +32,7 @@ public final class Transfers implements SimulatedNetwork.Observer {
     private final @Nullable NodeId to;
     private final long askedAt = simulation.now();
     private final long termBefore;
+    private final int toldBefore;
     private long runsSince = askedAt;
     private @Nullable TransferOutcome outcome;
 
@@ -40,6 +41,12 @@ public final class Transfers implements SimulatedNetwork.Observer {
       this.life = life;
       this.to = to;
       this.termBefore = machine.checks().durable().ballot().term();
+      this.toldBefore = told();
+    }
+
+    /** How often its node has told the one who is named to take over. */
+    private int told() {
+      return to != null && cluster.has(to) ? checks.told(machine.slot(), cluster.slot(to)) : 0;
     }
 
     /** Null while there is none, or if the node has died. */
@@ -67,10 +74,15 @@ public final class Transfers implements SimulatedNetwork.Observer {
   private final Simulation simulation;
   private final HandOverChecks checks;
   private final List<Transfer> open = new ArrayList<>();
+
+  /** The newest term in which each node has given up its lease. */
+  private final long[] releasedIn;
+
   private long words;
 
   Transfers(Cluster cluster, NodeBounds[] bounds) {
     this.cluster = cluster;
+    this.releasedIn = new long[bounds.length];
     this.simulation = cluster.simulation();
     this.checks = new HandOverChecks(simulation, cluster.protocol(), bounds, this::hasReason);
   }
@@ -143,6 +155,10 @@ public final class Transfers implements SimulatedNetwork.Observer {
   @Override
   public void sent(int from, int to, Message message) {
     checks.sent(from, to, message);
+    if (message instanceof Message.Release && releasedIn[from] < message.term()) {
+      releasedIn[from] = message.term();
+      cluster.node(from).withProcess(NodeProcess::readByLease);
+    }
     if (message instanceof Message.Release || message instanceof Message.TimeoutNow) {
       handsOver();
       simulation
@@ -222,11 +238,10 @@ public final class Transfers implements SimulatedNetwork.Observer {
       case NOT_REACHED, NOT_CAUGHT_UP -> {
         marks.hitIf(
             simulation.now() > transfer.askedAt + LATE_NANOS, HandOverMark.TRANSFER_GIVEN_UP);
-        yield to == null
-            || !cluster.has(to)
-            || !checks.hasTold(slot, cluster.slot(to), transfer.askedAt + 1);
+        yield transfer.told() == transfer.toldBefore;
       }
-      case NOT_LEADER, RUNNING, OVERTAKEN, NOT_SERVED -> true;
+      case NOT_LEADER -> transfer.told() == transfer.toldBefore;
+      case RUNNING, OVERTAKEN, NOT_SERVED -> true;
     };
   }
 

@@ -114,6 +114,43 @@ public sealed interface LeadershipFault extends Fault {
     }
   }
 
+  /**
+   * That node is cut off from the leader until it asks for pre-votes. Then all other followers are
+   * cut off from it too, and are started anew: only what a start keeps of a promise holds them
+   * back.
+   */
+  record StartInPromise(NodeId node) implements LeadershipFault {
+    private static final int TIMEOUTS = 2;
+
+    @Override
+    public FaultArea area() {
+      return FaultArea.NODE;
+    }
+
+    @Override
+    public Runnable strike(Cluster cluster) {
+      int leader = cluster.leaderSlot();
+      int asker = cluster.slot(node);
+      if (leader < 0 || leader == asker) {
+        return () -> {};
+      }
+      Storm storm = new Storm(cluster, leader);
+      storm.cut(asker, true);
+      storm.later(
+          TIMEOUTS * cluster.calm().patienceNanos(),
+          () -> {
+            storm.cutFromAll(true);
+            for (int slot = 0; slot < cluster.size(); slot++) {
+              if (slot != leader && slot != asker && cluster.node(slot).isUp()) {
+                cluster.crash(slot);
+                cluster.restart(slot);
+              }
+            }
+          });
+      return storm::end;
+    }
+  }
+
   /** The transports of those nodes say that the leader is gone, whatever is true. */
   record FalseHint(SortedSet<NodeId> told) implements LeadershipFault {
     @Override

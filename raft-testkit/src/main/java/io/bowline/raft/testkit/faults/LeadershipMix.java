@@ -23,8 +23,9 @@ final class LeadershipMix {
   }
 
   void begin() {
+    boolean hasLeases = cluster.history().modes().hasLeases();
     mix.plague(
-        random.nextInt(4) == 0, random.logUniform(SECOND, 8 * SECOND), this::transfer, 0.3, 4);
+        random.nextInt(3) == 0, random.logUniform(SECOND, 8 * SECOND), this::transfer, 0.3, 4);
     boolean prefers = random.nextInt(6) == 0;
     mix.once(prefers, 2 * SECOND, this::prefer, 10, 40);
     mix.plague(prefers && random.nextBoolean(), 8 * SECOND, this::prefer, 5, 20);
@@ -34,6 +35,24 @@ final class LeadershipMix {
         this::falseHint,
         0.01,
         0.02);
+    if (hasLeases) {
+      mix.plague(
+          random.nextInt(3) == 0,
+          8 * SECOND,
+          () -> new LeadershipFault.StartInPromise(anyFounder()),
+          4,
+          6);
+      mix.plague(
+          random.nextInt(4) == 0,
+          8 * SECOND,
+          () -> new LeaderStorm.StoodClock(8 * SECOND, false, random.nextLong(1L << 32)),
+          8,
+          9);
+    }
+  }
+
+  private NodeId anyFounder() {
+    return cluster.id(random.nextInt(cluster.protocol().foundings().founders()));
   }
 
   private <T> T anyOf(T[] all) {
@@ -49,9 +68,12 @@ final class LeadershipMix {
   }
 
   private Fault prefer() {
-    NodeId node = cluster.id(random.nextInt(cluster.protocol().foundings().founders()));
+
     return new LeadershipFault.Prefer(
-        node, 1 + random.nextInt(3), anyOf(Vice.values()), random.logUniform(SECOND, 6 * SECOND));
+        anyFounder(),
+        1 + random.nextInt(3),
+        anyOf(Vice.values()),
+        random.logUniform(SECOND, 6 * SECOND));
   }
 
   /** To one node or a few, or to so many that they elect another one. */
