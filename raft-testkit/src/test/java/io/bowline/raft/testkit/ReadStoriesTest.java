@@ -11,7 +11,9 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.ReadMark;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
+import io.bowline.raft.testkit.faults.LeadershipFault;
 import io.bowline.raft.testkit.faults.NetworkFault;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.time.Duration;
@@ -136,6 +138,18 @@ class ReadStoriesTest {
     assertThat(reply(readAt(leader, ReadMode.lease()))).isEqualTo("rain");
     write("sun");
     assertThat(readAt(leader, ReadMode.lease())).isInstanceOf(Outcome.NotCommitted.class);
+  }
+
+  @Test
+  void aVoterThatIsStartedAnewKeepsItsPromise() {
+    leasesOn();
+
+    cluster.strike(new LeadershipFault.StartInPromise(follower));
+    cluster.letPass(T.multipliedBy(6));
+
+    assertThat(cluster.leader()).isNotEqualTo(leader);
+    assertThat(cluster.cluster().simulation().marks().seen())
+        .containsKey(ReadMark.PROMISE_OUTLIVED_ITS_PROCESS.text());
   }
 
   @Test

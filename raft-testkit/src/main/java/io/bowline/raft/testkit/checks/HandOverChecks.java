@@ -6,9 +6,11 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
 import java.util.function.IntPredicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A leader hands over for a reason, to a node that holds its whole log, and behind the release of a
@@ -140,17 +142,15 @@ public final class HandOverChecks implements SimulatedNetwork.Observer {
   }
 
   /**
-   * Whether its log says that it is to be no voter: then it says its last word and waits for
-   * nothing (§6).
+   * Whether it is to be no voter: then it waits for nothing (§6). Its own disk may be the last to
+   * hear of that.
    */
   private boolean goes(int slot) {
-    Member self = member(slot, slot);
-    return self == null || self.role() != Member.Role.VOTER;
-  }
-
-  private @Nullable Member member(int leader, int slot) {
-    Membership members = protocol.node(leader).effective();
-    return members == null ? null : members.member(Names.id(slot));
+    List<Membership> all = new ArrayList<>(protocol.members().since(simulation.now()));
+    Optional.ofNullable(protocol.node(slot).effective()).ifPresent(all::add);
+    return all.stream()
+        .map(members -> members.member(Names.id(slot)))
+        .anyMatch(self -> self == null || self.role() != Member.Role.VOTER);
   }
 
   private void requireReason(int from, int to, Lead lead, Message message) {

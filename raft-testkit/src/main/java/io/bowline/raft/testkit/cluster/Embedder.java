@@ -129,7 +129,7 @@ final class Embedder<C, R> {
                 });
   }
 
-  /** In a moment: its node has just given up its lease. */
+  /** In a moment: when a lease is in doubt. */
   void readByLease() {
     after(1, () -> simulation.run(() -> ask(history.invoked(slot, ReadMode.lease(), random))));
   }

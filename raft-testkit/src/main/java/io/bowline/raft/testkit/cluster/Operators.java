@@ -65,6 +65,11 @@ public final class Operators {
     return transfers;
   }
 
+  /** Who runs that node reads by lease in a moment. */
+  public void readByLease(int slot) {
+    cluster.node(slot).withProcess(NodeProcess::readByLease);
+  }
+
   /** How nodes are configured from their next start on. */
   public void configure(boolean withPreVote, boolean withCheckQuorum) {
     preVote = withPreVote;

@@ -157,7 +157,7 @@ public final class Transfers implements SimulatedNetwork.Observer {
     checks.sent(from, to, message);
     if (message instanceof Message.Release && releasedIn[from] < message.term()) {
       releasedIn[from] = message.term();
-      cluster.node(from).withProcess(NodeProcess::readByLease);
+      cluster.operators().readByLease(from);
     }
     if (message instanceof Message.Release || message instanceof Message.TimeoutNow) {
       handsOver();

@@ -162,6 +162,9 @@ sealed interface LeaderStorm extends Fault {
           leader,
           "paths open",
           () -> {
+            if (cluster.history().modes().hasLeases()) {
+              cluster.operators().readByLease(leader);
+            }
             LeaderStorm.block(cluster, withIt, false);
             delay(cluster, withIt, leader, false);
           });
