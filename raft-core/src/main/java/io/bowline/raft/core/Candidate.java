@@ -26,6 +26,11 @@ final class Candidate implements Role {
   /** A question that was not answered is asked again after so long. */
   private final long askAgainAfter;
 
+  /** In a hurry it gives way to another candidate, once: until then no pre-vote counts. */
+  private boolean mayGiveWay;
+
+  private long givesWayUntil = Long.MIN_VALUE;
+
   private long deadline;
   private boolean asksForVotes;
   private boolean ownVoteIsDurable;
@@ -53,6 +58,7 @@ final class Candidate implements Role {
   private Candidate(CoreState state, boolean isSuccessor, boolean hurries) {
     this.state = state;
     this.isSuccessor = isSuccessor;
+    this.mayGiveWay = hurries;
     this.askAgainAfter = hurries ? state.config.turnNanos() : state.config.heartbeatNanos();
     this.electionTimeout = state.drawElectionTimeout() / (hurries ? 4 : 1);
     this.deadline = state.now() + electionTimeout;
@@ -160,6 +166,20 @@ final class Candidate implements Role {
     return available ? this : new Follower(state, null);
   }
 
+  /**
+   * protocol 30: nodes that are slower than a turn ask at the same time, and each grants the
+   * other's pre-vote. If both went on their votes would split.
+   */
+  @Override
+  public void preVoted(Peer candidate) {
+    boolean comesFirst = state.members.slot(candidate) < state.members.slot(state.selfPeer());
+    if (mayGiveWay && !asksForVotes && comesFirst) {
+      mayGiveWay = false;
+      givesWayUntil = state.now() + 4 * state.config.turnNanos();
+      askAgainAt = givesWayUntil;
+    }
+  }
+
   // ---- counting
 
   @Override
@@ -169,6 +189,7 @@ final class Candidate implements Role {
       return count();
     }
     if (message instanceof Message.PreVoteReply reply
+        && state.now() >= givesWayUntil
         && !asksForVotes
         && (!reply.granted() || reply.term() == state.term() + 1)) {
       record(sender, reply.granted());

@@ -299,7 +299,7 @@ final class Follower implements Role {
 
   /** It is that one's turn. */
   @Override
-  public void preVoted() {
+  public void preVoted(Peer candidate) {
     hurriesAt = Math.max(hurriesAt, state.now() + 2 * state.config.turnNanos());
   }
 

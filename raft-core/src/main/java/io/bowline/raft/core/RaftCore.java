@@ -264,7 +264,7 @@ public final class RaftCore {
     long term = granted ? ask.term() : state.term();
     state.sendWhenBallotDurable(sender, new Message.PreVoteReply(state.self(), term, granted));
     if (granted) {
-      role.preVoted();
+      role.preVoted(sender);
     }
   }
 

@@ -59,7 +59,7 @@ sealed interface Role permits Follower, Candidate, Leader {
   default void leaderGone(Input.LeaderGone hint) {}
 
   /** It has told another node that it would vote for it. */
-  default void preVoted() {}
+  default void preVoted(Peer candidate) {}
 
   default void sent(Input.Sent sent) {}
 
