@@ -4,6 +4,7 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.network.LimitMark;
 import io.bowline.raft.testkit.service.ClientCall;
+import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.Prng;
@@ -53,7 +54,10 @@ public final class History<C, R> {
     this.order = new IndexOrder<>(simulation, ghost, still);
     this.underWay = new CallsUnderWay(simulation);
     this.questions = new Questions<>(service.application());
-    this.modes = new ReadModes(simulation.random("read modes of " + service.group()));
+    this.modes =
+        new ReadModes(
+            simulation.random("read modes of " + service.group()),
+            service.application() instanceof Ledger);
     this.watches = new Watches(simulation, underWay, still);
   }
 
@@ -164,7 +168,8 @@ public final class History<C, R> {
   public Call<C> invoked(int slot, ReadMode mode, Prng random) {
     long serial = calls.size() + 1L;
     Request<C> request = questions.next(true, random, serial);
-    return invoked(slot, request, serial, request.query() ? mode : ReadMode.linearizable());
+    return invoked(
+        slot, request, serial, request.query() ? modes.allowed(mode) : ReadMode.linearizable());
   }
 
   /** The same, and a query in any mode: {@link Call#mode()} says in which. */

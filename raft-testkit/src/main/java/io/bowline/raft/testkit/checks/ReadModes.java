@@ -13,9 +13,14 @@ public final class ReadModes {
 
   private final Prng random;
   private final boolean areMixed;
+
+  /** An embedder's own checks take each answer for fresh, whatever the clocks do. */
+  private final boolean mayBeStale;
+
   private BooleanSupplier hasLeases = () -> false;
 
-  ReadModes(Prng random) {
+  ReadModes(Prng random, boolean mayBeStale) {
+    this.mayBeStale = mayBeStale;
     this.random = random;
     this.areMixed = random.nextInt(4) > 0;
   }
@@ -35,8 +40,20 @@ public final class ReadModes {
     return refusal instanceof Refusal.Invalid invalid && invalid.detail().contains("leaseBound");
   }
 
+  /** That one, or the nearest one that is never stale where none may be. */
+  ReadMode allowed(ReadMode mode) {
+    if (mayBeStale) {
+      return mode;
+    }
+    return mode.needsLeader() ? ReadMode.linearizable() : ReadMode.anyMember();
+  }
+
   /** The next one, behind the newest answer that anybody has got. */
   ReadMode next(ReadMode.@Nullable AtLeast newest) {
+    return allowed(draw(newest));
+  }
+
+  private ReadMode draw(ReadMode.@Nullable AtLeast newest) {
     int drawn = areMixed ? random.nextInt(20) : 0;
     if (drawn < 11) {
       boolean byLease = drawn > 3 && (hasLeases() || random.nextInt(32) == 0);

@@ -157,14 +157,18 @@ sealed interface LeaderStorm extends Fault {
       Simulation simulation = cluster.simulation();
       cluster.standClock(leader, nanos);
       LeaderStorm.block(cluster, withIt, true);
+      for (int eighths = 2; eighths < 6 && cluster.history().modes().hasLeases(); eighths++) {
+        simulation.world(
+            simulation.now() + nanos * eighths / 8,
+            leader,
+            "reads by lease",
+            () -> cluster.operators().readByLease(leader));
+      }
       simulation.world(
           simulation.now() + nanos * 3 / 4,
           leader,
           "paths open",
           () -> {
-            if (cluster.history().modes().hasLeases()) {
-              cluster.operators().readByLease(leader);
-            }
             LeaderStorm.block(cluster, withIt, false);
             delay(cluster, withIt, leader, false);
           });

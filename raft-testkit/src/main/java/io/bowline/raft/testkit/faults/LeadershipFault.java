@@ -121,6 +121,7 @@ public sealed interface LeadershipFault extends Fault {
    */
   record StartInPromise(NodeId node) implements LeadershipFault {
     private static final int TIMEOUTS = 2;
+    private static final long DRAIN_NANOS = 300_000_000L;
 
     @Override
     public FaultArea area() {
@@ -135,9 +136,10 @@ public sealed interface LeadershipFault extends Fault {
         return () -> {};
       }
       Storm storm = new Storm(cluster, leader);
-      storm.cut(asker, true);
+      storm.keepWritersAway(true); // or its log would be too short for a vote
+      storm.later(DRAIN_NANOS, () -> storm.cut(asker, true));
       storm.later(
-          TIMEOUTS * cluster.calm().patienceNanos(),
+          DRAIN_NANOS + TIMEOUTS * cluster.calm().patienceNanos(),
           () -> {
             storm.cutFromAll(true);
             for (int slot = 0; slot < cluster.size(); slot++) {
