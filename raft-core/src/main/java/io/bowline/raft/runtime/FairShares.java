@@ -2,7 +2,7 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -68,10 +68,10 @@ final class FairShares {
   private final long mostWaitNanos;
 
   /** Those that hold something. */
-  private final Map<Object, Holder> holders = new HashMap<>();
+  private final Map<Object, Holder> holders = new LinkedHashMap<>();
 
   /** The sessions of connections, apart: to open many must not shrink the even share of others. */
-  private final Map<Object, Holder> sessions = new HashMap<>();
+  private final Map<Object, Holder> sessions = new LinkedHashMap<>();
 
   private @Nullable Object newest;
   private long newestNanos;
