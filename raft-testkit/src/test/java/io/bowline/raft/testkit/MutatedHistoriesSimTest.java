@@ -106,7 +106,9 @@ class MutatedHistoriesSimTest {
     run.play();
     List<Seen> seen = new ArrayList<>();
     for (Call<?> call : run.cluster().history().calls()) {
-      if (call.reply() instanceof LedgerAnswer reply && call.value() instanceof LedgerOp op) {
+      if (!call.mayBeStale()
+          && call.reply() instanceof LedgerAnswer reply
+          && call.value() instanceof LedgerOp op) {
         Request<LedgerOp> request = new Request<>(op, call.isQuery());
         seen.add(
             new Seen(call.slot(), request, reply, call.asked(), call.answered(), call.index()));

@@ -92,7 +92,7 @@ class OwnApplicationSimTest {
                       return new Bank() {
                         @Override
                         long credit(long amount) {
-                          return amount + (which % 2); // not by its commands alone
+                          return amount + which; // not by its commands alone
                         }
                       };
                     })

@@ -25,7 +25,6 @@ public final class Call<C> {
   CallsInCalm.@Nullable Asked inCalm;
   ReadMode mode = ReadMode.linearizable();
 
-  /** Its answer is held to no order with other calls. */
   boolean mayBeStale;
 
   Call(
@@ -50,6 +49,11 @@ public final class Call<C> {
   /** In which a query is asked. */
   public ReadMode mode() {
     return mode;
+  }
+
+  /** Whether its answer is held to no order with other calls. */
+  public boolean mayBeStale() {
+    return mayBeStale;
   }
 
   public long serial() {

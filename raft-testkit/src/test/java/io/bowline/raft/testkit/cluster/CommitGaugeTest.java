@@ -32,6 +32,7 @@ class CommitGaugeTest {
           }
         });
     Cluster cluster = new Cluster(simulation, ClusterSettings.calm(3, 4), new Ledger());
+    cluster.history().questions().onlyCommands(); // a read at the stalled node holds its client
     cluster.start();
     simulation.run(Duration.ofSeconds(10));
     int leader = cluster.leaderSlot();
