@@ -11,10 +11,11 @@ import picocli.CommandLine.Option;
 final class Restarts {
   /**
    * No second compiler, which would take two processors for a minute after each start; no first
-   * touch of memory within a collection.
+   * touch of memory within a collection; large pages, for the kernel frees a dead process's memory
+   * before it resets its connections.
    */
   private static final String FLAGS =
-      "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms384m -Xmx384m -Xmn16m -XX:+AlwaysPreTouch -XX:MetaspaceSize=256m -Dbowline.log=INFO";
+      "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms384m -Xmx384m -Xmn16m -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages -XX:MetaspaceSize=256m -Dbowline.log=INFO";
 
   @Option(names = "--directory", defaultValue = "target/restarts", description = "Data and logs.")
   Path directory = Path.of("target", "restarts");
