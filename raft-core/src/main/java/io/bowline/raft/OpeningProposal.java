@@ -27,7 +27,8 @@ final class OpeningProposal<C, R> extends Proposal {
 
   @Override
   protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
-    outcome.complete(new Outcome.Committed<>(node.founding(), index, new RaftSession<>(node, index, key)));
+    outcome.complete(
+        new Outcome.Committed<>(node.founding(), index, new RaftSession<>(node, index, key)));
   }
 
   @Override

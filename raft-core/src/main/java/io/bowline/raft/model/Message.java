@@ -103,7 +103,13 @@ public sealed interface Message {
    * @param promisedNanos for so long it votes for nobody (protocol 31); 0 promises nothing
    */
   record HeartbeatReply(
-      NodeId from, long term, int replication, long round, long applied, boolean full, long promisedNanos)
+      NodeId from,
+      long term,
+      int replication,
+      long round,
+      long applied,
+      boolean full,
+      long promisedNanos)
       implements Message {
     /** Of a node that has room, and has applied nothing. */
     public HeartbeatReply(NodeId from, long term, int replication, long round) {

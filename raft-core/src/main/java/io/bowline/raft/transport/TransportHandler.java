@@ -1,11 +1,10 @@
 package io.bowline.raft.transport;
 
-import io.bowline.raft.model.NodeId;
-
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import java.util.List;
 

@@ -1,11 +1,10 @@
 package io.bowline.raft.client;
 
-import io.bowline.raft.model.FoundingId;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ScriptedNodes.Talk;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;

@@ -1,7 +1,5 @@
 package io.bowline.raft.client;
 
-import io.bowline.raft.model.FoundingId;
-
 import static io.bowline.raft.client.ScriptedNodes.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +8,7 @@ import io.bowline.raft.client.ScriptedNodes.Talk;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
@@ -146,10 +145,12 @@ class RaftClientCallsTest extends ClientUnderTest {
         new ClientReply.Done(asked.get(first + 2).id(), 11, payload("fine")));
     time.settle();
 
-    assertThat(calls.get(1)).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "ok"));
+    assertThat(calls.get(1))
+        .isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "ok"));
     assertThat(calls.get(2).join()).isInstanceOf(Outcome.Unknown.class);
     assertThat(calls.get(2).join().toString()).contains("index 10", "StackOverflowError: deep");
-    assertThat(calls.get(3)).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 11, "fine"));
+    assertThat(calls.get(3))
+        .isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 11, "fine"));
   }
 
   @Test

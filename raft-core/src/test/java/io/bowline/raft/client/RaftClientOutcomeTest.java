@@ -1,13 +1,12 @@
 package io.bowline.raft.client;
 
-import io.bowline.raft.model.FoundingId;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.client.ScriptedNodes.Talk;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import java.time.Duration;
@@ -32,7 +31,8 @@ class RaftClientOutcomeTest extends ClientUnderTest {
     talk.done(asked, 9, "late");
     time.settle();
 
-    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "late"));
+    assertThat(outcome)
+        .isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "late"));
   }
 
   @Test

@@ -1,13 +1,12 @@
 package io.bowline.raft.client;
 
-import io.bowline.raft.model.FoundingId;
-
 import static io.bowline.raft.client.ScriptedNodes.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ScriptedNodes.Talk;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
@@ -49,7 +48,8 @@ class RaftClientSessionTest extends ClientUnderTest {
     assertThat(other.lastCommand().session()).isEqualTo(header);
     other.done(other.lastCommand(), 12, "y");
     time.settle();
-    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 12, "y"));
+    assertThat(outcome)
+        .isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 12, "y"));
     assertThat(client.stats().retries()).isEqualTo(1);
   }
 
