@@ -9,14 +9,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SortedSet;
 
-/** What moves a leadership on purpose, or would: transfers, priorities and hints that are false. */
+/** Transfers, priorities and false hints: they move a leadership on purpose, or would. */
 public sealed interface LeadershipFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.OPERATOR;
   }
 
-  /** Whom a transfer names, and who is asked. */
+  /** The target of a transfer, and the node that is asked. */
   enum Aim {
     /** The leader is asked for another voter. */
     VOTER,
@@ -30,7 +30,7 @@ public sealed interface LeadershipFault extends Fault {
     AT_ANY_NODE
   }
 
-  /** What happens in the middle of a hand-over. */
+  /** The trouble in the middle of a hand-over. */
   enum Mishap {
     /** Nothing. */
     NONE,
@@ -50,7 +50,7 @@ public sealed interface LeadershipFault extends Fault {
     REQUESTS_LATE
   }
 
-  /** What is wrong with a node that is preferred. */
+  /** The weakness of a node that is preferred. */
   enum Vice {
     /** Nothing. */
     NONE,

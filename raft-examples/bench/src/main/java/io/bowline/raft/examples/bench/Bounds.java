@@ -3,7 +3,7 @@ package io.bowline.raft.examples.bench;
 import java.util.Collection;
 import java.util.Locale;
 
-/** What a measurement is held against: it says of each bound whether it is kept. */
+/** The bounds of a measurement: it says of each whether it is kept. */
 final class Bounds {
   private boolean missed;
 

@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What stood still on a machine, and when: by it a change of term is explained, or is not. */
+/** The standstills of a machine: by them a change of term is explained, or is not. */
 record Evidence(List<Stall> stalls) {
   /**
    * Half of the default election timeout. No shorter stall costs an election unless something else
@@ -20,7 +20,7 @@ record Evidence(List<Stall> stalls) {
   private static final Pattern TOLD =
       Pattern.compile("stall (DISK|STANDSTILL) of (\\d+) ms ended at (\\d+)");
 
-  /** What stood still. */
+  /** The kinds of standstill. */
   enum Kind {
     /** A JVM, by its own log. */
     SAFEPOINT,

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
-/** What the measurements share in which nodes end and come back under an open load. */
+/** The options and steps of the measurements in which nodes end and come back under load. */
 final class Restarts {
   /**
    * No second compiler, which would take two processors for a minute after each start; no first
