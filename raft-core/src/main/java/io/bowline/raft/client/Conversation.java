@@ -68,6 +68,9 @@ final class Conversation {
   }
 
   void accept(Call call) {
+    if (pending.isEmpty()) {
+      route.resumes();
+    }
     pending.add(call);
     String because = closedBecause;
     FoundingId here = pinned.founding();

@@ -78,6 +78,13 @@ final class Route {
     now = nowNanos;
   }
 
+  /** A call comes, and none was under way: failures that are long over lengthen no pause of its. */
+  void resumes() {
+    if (now - pauseUntilNanos > limits.maxBackOffNanos()) {
+      retries.succeeded();
+    }
+  }
+
   @Nullable Link current() {
     return current;
   }

@@ -64,6 +64,25 @@ class RaftClientLeaderTest extends ClientUnderTest {
   }
 
   @Test
+  void failuresThatAreLongOverLengthenNoPause() {
+    Talk talk = connected();
+    CompletableFuture<Outcome<String>> inTrouble = client.query("x");
+    while (!inTrouble.isDone()) {
+      talk.notLeader(talk.lastRequest(), talk.address);
+      time.advance(Duration.ofMillis(200));
+    }
+    talk.notLeader(talk.lastRequest(), talk.address);
+    time.advance(Duration.ofSeconds(1));
+    outcomes.add(client.query("y"));
+    ClientRequest asked = talk.lastRequest();
+
+    talk.notLeader(asked, talk.address);
+    time.advance(Duration.ofMillis(10));
+
+    assertThat(talk.lastRequest().id()).isGreaterThan(asked.id());
+  }
+
+  @Test
   void leaderThatIsNotReadyYetIsAskedAgainAfterAPause() {
     Talk talk = connected();
     outcomes.add(client.submit("x"));
