@@ -193,7 +193,8 @@ final class FairShares {
       long asked = calls.stream().mapToLong(Call::heldBytes).sum();
       return shareOf("maxUncommittedBytes", config.maxUncommittedBytes(), load.bytes() - asked);
     }
-    if (isOver(of.calls(), load.inMailbox(), config.maxMailboxItems())) {
+    int mayWait = Math.min(of.calls(), load.inMailbox()); // the rest of its calls has left there
+    if (load.inMailbox() > count && isOver(mayWait, load.inMailbox(), config.maxMailboxItems())) {
       return shareOf("maxMailboxItems", config.maxMailboxItems(), load.inMailbox() - count);
     }
     long itsWaitNanos = load.waitNanos() / (load.proposals() + load.reads()) * of.calls();

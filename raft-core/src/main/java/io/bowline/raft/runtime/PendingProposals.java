@@ -66,6 +66,7 @@ final class PendingProposals {
     private void forget() {
       for (Proposal proposal : proposals.subList(settled, count)) {
         endedBytes += proposal.heldBytes();
+        proposal.discharge(); // nobody will settle it
       }
       proposals = List.of();
     }

@@ -2,6 +2,7 @@ package io.bowline.raft.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
@@ -161,6 +162,29 @@ class FairSharesTest {
     node(100, MANY, MANY, MANY);
 
     floodLeavesRoom("maxMailboxItems", 100, () -> propose(flooder, 7, 1), () -> read(asker));
+  }
+
+  @Test
+  void anEmptyMailboxTakesTheCallOfWhoHoldsOthers() {
+    node(1, MANY, MANY, MANY);
+
+    for (ReplyBuffer caller : List.of(flooder, asker, flooder, asker)) {
+      assertThat(propose(caller, 0, 1)).isNull();
+      mailbox.poll();
+    }
+  }
+
+  @Test
+  void aProposalThatIsForgottenAtItsDeadlineCountsInNoShare() {
+    node(1, MANY, MANY, MANY);
+    assertThat(propose(flooder, 7, 1)).isNull();
+    PendingProposals pending = new PendingProposals();
+    pending.add(new EntryId(1, 1), List.of((Proposal) taken.get(0)));
+    assertThat(admission.chargedCallers()).isPositive();
+
+    pending.expire(taken.get(0).deadlineNanos, new Outcomes(admission));
+
+    assertThat(admission.chargedCallers()).isZero();
   }
 
   @Test
