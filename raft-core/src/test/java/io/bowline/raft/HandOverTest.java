@@ -15,36 +15,15 @@ import io.bowline.raft.model.TransferOutcome;
 import io.bowline.raft.runtime.ReplyBuffer;
 import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** A transfer, and the close of a leader, in a group that runs on threads. */
-class HandOverTest {
-  private ThreeHosts hosts;
-
-  @BeforeEach
-  void open(@TempDir Path directory) throws RaftException {
-    hosts = new ThreeHosts(directory, (id, host) -> {});
-    hosts.commit("first");
-    hosts.assertEqual();
-  }
-
-  @AfterEach
-  void close() {
-    hosts.close();
-  }
-
-  private static <T> T end(CompletableFuture<T> call) {
-    return call.orTimeout(20, SECONDS).join();
-  }
+class HandOverTest extends ThreeHostsUnderTest {
 
   private static List<CompletableFuture<Outcome<Long>>> propose(RaftNode<String, Long> at) {
     return IntStream.range(0, 100).mapToObj(i -> at.propose("more")).toList();
@@ -63,7 +42,7 @@ class HandOverTest {
         .isInstanceOfSatisfying(
             TransferOutcome.Done.class, done -> assertThat(done.leader()).isEqualTo(next));
     Outcome<Long> elsewhere = new NotCommitted<>(new Refusal.NotLeader(), next);
-    List<Outcome<Long>> outcomes = calls.stream().map(HandOverTest::end).toList();
+    List<Outcome<Long>> outcomes = calls.stream().map(ThreeHostsUnderTest::end).toList();
     assertThat(outcomes)
         .contains(elsewhere)
         .allMatch(one -> one instanceof Committed || one.equals(elsewhere));

@@ -1,6 +1,5 @@
 package io.bowline.raft;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,34 +14,13 @@ import io.bowline.raft.model.Outcome.NotCommitted;
 import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Each read mode and the watch, at the nodes of a group that runs on threads. */
-class ReadModesTest {
-  private ThreeHosts hosts;
-
-  @BeforeEach
-  void open(@TempDir Path directory) throws RaftException {
-    hosts = new ThreeHosts(directory, (id, host) -> {});
-    hosts.commit("first");
-    hosts.assertEqual();
-  }
-
-  @AfterEach
-  void close() {
-    hosts.close();
-  }
-
-  private static <T> T end(CompletableFuture<T> call) {
-    return call.orTimeout(20, SECONDS).join();
-  }
+class ReadModesTest extends ThreeHostsUnderTest {
 
   private Committed<Long> write() {
     return await()

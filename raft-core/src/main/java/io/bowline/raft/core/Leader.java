@@ -278,7 +278,7 @@ final class Leader implements Role {
    * but its commit index still says 7. A read at 7 would miss a write that was acknowledged.
    */
   void read(Input.Read read) {
-    if (state.commitIndex() < firstOwnIndex) {
+    if (!answersReads()) {
       state.refuse(read.ticket(), new Refusal.NotLeader());
       return;
     }

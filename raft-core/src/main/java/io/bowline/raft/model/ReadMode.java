@@ -25,15 +25,18 @@ public sealed interface ReadMode {
      * @throws ConfigException if there is no founding, or no such index
      */
     public AtLeast {
-      Problems problems = new Problems("ReadMode.atLeast");
-      problems.given("founding", founding, "take it from the outcome that has the index");
-      problems.within("index", index, 0, Message.MAX_NUMBER);
-      problems.throwIfAny();
+      if (founding == null || !EntryCheck.isNumber(index)) { // one is made for each query decoded
+        Problems problems = new Problems("ReadMode.atLeast");
+        problems.given("founding", founding, "take it from the outcome that has the index");
+        problems.within("index", index, 0, Message.MAX_NUMBER);
+        problems.throwIfAny();
+      }
     }
   }
 
   /** Of a state that has all that was acknowledged so many ns before the read (protocol 34). */
   record AtMostOld(long ageNanos) implements ReadMode {
+    private static final Duration OLDEST = Duration.ofDays(365);
 
     /**
      * Checks the age.
@@ -41,13 +44,15 @@ public sealed interface ReadMode {
      * @throws ConfigException if it is not above 0, or over a year
      */
     public AtMostOld {
-      require(Duration.ofNanos(ageNanos));
+      if (ageNanos <= 0 || ageNanos > OLDEST.toNanos()) {
+        require(Duration.ofNanos(ageNanos));
+      }
     }
 
     private static Duration require(Duration age) {
       Problems problems = new Problems("ReadMode.atMostOld");
       problems.unless(
-          age != null && !age.isNegative() && !age.isZero() && age.toDays() <= 365,
+          age != null && !age.isNegative() && !age.isZero() && age.compareTo(OLDEST) <= 0,
           "age=%s is not above 0 and within a year: for a read that is not old take anyMember()",
           age);
       problems.throwIfAny();

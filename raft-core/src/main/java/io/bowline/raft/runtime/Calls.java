@@ -160,10 +160,7 @@ final class Calls {
   }
 
   void refuseReads(Refusal refusal) {
-    for (Query query : queries) {
-      outcomes.refused(query, refusal);
-      outcomes.settled(query);
-    }
+    queries.forEach(query -> outcomes.dismiss(query, refusal));
     queries.clear();
   }
 

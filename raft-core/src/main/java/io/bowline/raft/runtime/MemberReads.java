@@ -71,8 +71,7 @@ final class MemberReads {
       await(query, least.index());
       wantsNews |= least.index() > applicable; // in a quiet group only a heartbeat would tell
     } else {
-      outcomes.refused(query, new Refusal.OtherFounding(least.founding(), here));
-      outcomes.settled(query);
+      outcomes.dismiss(query, new Refusal.OtherFounding(least.founding(), here));
     }
   }
 
@@ -147,7 +146,7 @@ final class MemberReads {
     for (Ahead one : ahead) {
       long deadline = one.query().deadlineNanos;
       if (deadline - now <= 0) {
-        refuse(one.query(), new Refusal.NotYet(one.index(), lastApplied));
+        outcomes.dismiss(one.query(), new Refusal.NotYet(one.index(), lastApplied));
       } else {
         next = Math.min(next, deadline);
       }
@@ -160,17 +159,12 @@ final class MemberReads {
   }
 
   void refuseAll(Refusal refusal) {
-    ahead.forEach(one -> refuse(one.query(), refusal));
-    due.forEach(query -> refuse(query, refusal));
-    unconfirmed.forEach(query -> refuse(query, refusal));
+    ahead.forEach(one -> outcomes.dismiss(one.query(), refusal));
+    due.forEach(query -> outcomes.dismiss(query, refusal));
+    unconfirmed.forEach(query -> outcomes.dismiss(query, refusal));
     ahead.clear();
     due.clear();
     unconfirmed.clear();
     wantsNews = false;
-  }
-
-  private void refuse(Query query, Refusal refusal) {
-    outcomes.refused(query, refusal);
-    outcomes.settled(query);
   }
 }

@@ -71,6 +71,12 @@ final class Outcomes {
     }
   }
 
+  /** Refuses a read for which nothing is to wait any more. */
+  void dismiss(Query query, Refusal refusal) {
+    refused(query, refusal);
+    settled(query);
+  }
+
   /**
    * Runs the query now, on the apply stage; its answer goes out with the rest. The deadline may end
    * it meanwhile.

@@ -40,17 +40,11 @@ final class PendingReads {
   }
 
   void refuse(long ticket, Refusal refusal, Outcomes outcomes) {
-    List<? extends Query> queries = unconfirmed.remove(ticket);
-    if (queries != null) {
-      refuse(queries, refusal, outcomes);
-    }
+    refuse(take(ticket), refusal, outcomes);
   }
 
   private static void refuse(List<? extends Query> queries, Refusal refusal, Outcomes outcomes) {
-    for (Query query : queries) {
-      outcomes.refused(query, refusal);
-      outcomes.settled(query);
-    }
+    queries.forEach(query -> outcomes.dismiss(query, refusal));
   }
 
   /** Ends what is past its deadline; the next deadline, or Long.MAX_VALUE. */

@@ -30,44 +30,11 @@ class DeparturesTest {
   /** Carries connections to an address, until it ends them as the kernel does a dead process's. */
   private static final class Wire implements AutoCloseable {
     final Queue<Socket> accepted = new ConcurrentLinkedQueue<>();
-    private final ServerSocket listening =
-        new ServerSocket(0, 50, InetAddresses.forString("127.0.0.1"));
-    private final HostPort target;
+    private final Relay relay;
 
     Wire(TestHost from, TestHost to) throws IOException {
-      target = HostPort.parse("target", to.transport.address());
-      run(this::accept);
-      from.transport.peers(
-          TestHost.GROUP, Map.of(to.id, List.of("127.0.0.1:" + listening.getLocalPort())));
-    }
-
-    private static void run(Runnable task) {
-      Thread thread = new Thread(task, "wire");
-      thread.setDaemon(true);
-      thread.start();
-    }
-
-    private void accept() {
-      try {
-        while (true) {
-          Socket near = listening.accept();
-          accepted.add(near);
-          Socket far = new Socket(target.host(), target.port());
-          run(() -> pump(near, far));
-          run(() -> pump(far, near));
-        }
-      } catch (IOException closed) {
-        // nobody listens any more
-      }
-    }
-
-    private static void pump(Socket from, Socket to) {
-      try (from;
-          to) {
-        from.getInputStream().transferTo(to.getOutputStream());
-      } catch (IOException broken) {
-        // so is the other way
-      }
+      relay = new Relay(to.transport.address(), accepted::add);
+      from.transport.peers(TestHost.GROUP, Map.of(to.id, List.of(relay.address())));
     }
 
     /** Ends what it carries; who dials again is let through, so no refusal gives a hint. */
@@ -82,7 +49,7 @@ class DeparturesTest {
 
     /** Ends what it carries, and refuses who dials again. */
     void stop() throws IOException {
-      listening.close();
+      relay.close();
       cut(false);
     }
 

@@ -3,11 +3,9 @@ package io.bowline.raft.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.common.net.InetAddresses;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
@@ -27,72 +25,41 @@ class YoungDeathTest {
   /** Lets each connection live for a moment, then resets it; takes note of each attempt. */
   private static final class Reaper implements AutoCloseable {
     final AtomicInteger attempts = new AtomicInteger();
-    private final ServerSocket listening =
-        new ServerSocket(0, 50, InetAddresses.forString("127.0.0.1"));
-    private final HostPort target;
+    private final Relay relay;
     private final ScheduledExecutorService deaths = Executors.newSingleThreadScheduledExecutor();
     private volatile boolean healed;
 
     Reaper(String target) throws IOException {
-      this.target = HostPort.parse("target", target);
-      run(this::accept);
+      relay = new Relay(target, this::accepted);
     }
 
     String address() {
-      return "127.0.0.1:" + listening.getLocalPort();
+      return relay.address();
     }
 
     void heal() {
       healed = true;
     }
 
-    private static void run(Runnable task) {
-      Thread thread = new Thread(task, "reaper");
-      thread.setDaemon(true);
-      thread.start();
-    }
-
-    private void accept() {
-      try {
-        while (true) {
-          Socket near = listening.accept();
-          attempts.incrementAndGet();
-          Socket far = new Socket(target.host(), target.port());
-          run(() -> pump(near, far));
-          run(() -> pump(far, near));
-          if (!healed) {
-            Future<?> death =
-                deaths.schedule(() -> reset(near, far), LIFE_MILLIS, TimeUnit.MILLISECONDS);
-            assertThat(death).isNotNull();
-          }
-        }
-      } catch (IOException closed) {
-        // the end of the test
+    private void accepted(Socket near) {
+      attempts.incrementAndGet();
+      if (!healed) {
+        Future<?> death = deaths.schedule(() -> reset(near), LIFE_MILLIS, TimeUnit.MILLISECONDS);
+        assertThat(death).isNotNull();
       }
     }
 
-    private static void pump(Socket from, Socket to) {
-      try (from;
-          to) {
-        from.getInputStream().transferTo(to.getOutputStream());
-      } catch (IOException broken) {
-        // so is the other way
-      }
-    }
-
-    private static @Nullable Void reset(Socket... both) throws IOException {
-      for (Socket one : both) {
-        if (!one.isClosed()) {
-          one.setSoLinger(true, 0);
-          one.close();
-        }
+    private static @Nullable Void reset(Socket one) throws IOException {
+      if (!one.isClosed()) {
+        one.setSoLinger(true, 0);
+        one.close();
       }
       return null;
     }
 
     @Override
     public void close() throws IOException {
-      listening.close();
+      relay.close();
       deaths.shutdownNow();
     }
   }

@@ -1,0 +1,30 @@
+package io.bowline.raft;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A group of three for each test, all of whose nodes have applied one command. */
+abstract class ThreeHostsUnderTest {
+  ThreeHosts hosts;
+
+  @BeforeEach
+  void open(@TempDir Path directory) throws RaftException {
+    hosts = new ThreeHosts(directory, (id, host) -> {});
+    hosts.commit("first");
+    hosts.assertEqual();
+  }
+
+  @AfterEach
+  void close() {
+    hosts.close();
+  }
+
+  static <T> T end(CompletableFuture<T> call) {
+    return call.orTimeout(20, SECONDS).join();
+  }
+}
