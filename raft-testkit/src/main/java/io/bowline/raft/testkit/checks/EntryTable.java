@@ -3,10 +3,12 @@ package io.bowline.raft.testkit.checks;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.simulation.LongTable;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,10 @@ import org.jspecify.annotations.Nullable;
 final class EntryTable {
   private final Simulation simulation;
   private final LongTable entries = new LongTable();
+
+  /** Of the frame at each index; of the largest, where several terms have had one. */
+  private int[] frameBytes = new int[0];
+
   private @Nullable SessionModel sessions;
   private @Nullable NamedMembers members;
 
@@ -33,6 +39,22 @@ final class EntryTable {
     members = named;
   }
 
+  /** Of the frames behind the one index, up to the other. */
+  long bytesBetween(long behind, long last) {
+    long bytes = 0;
+    for (long index = behind + 1; index <= last && index < frameBytes.length; index++) {
+      bytes += frameBytes[(int) index];
+    }
+    return bytes;
+  }
+
+  private void noteSize(int index, int payloadBytes) {
+    if (index >= frameBytes.length) {
+      frameBytes = Arrays.copyOf(frameBytes, 2 * index + 1);
+    }
+    frameBytes[index] = Math.max(frameBytes[index], Frame.HEADER_BYTES + payloadBytes);
+  }
+
   /** How many entries there ever were. */
   int size() {
     return entries.size();
@@ -47,6 +69,9 @@ final class EntryTable {
     if (known != 0 && known != content) {
       throw simulation.failure(
           "LOG_MATCHING", "two entries are " + cursor.index() + "@" + cursor.term());
+    }
+    if (known == 0) {
+      noteSize((int) cursor.index(), cursor.payload().remaining());
     }
     if (known == 0 && sessions != null) {
       sessions.written(cursor);

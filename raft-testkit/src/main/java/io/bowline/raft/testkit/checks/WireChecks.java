@@ -108,6 +108,11 @@ public final class WireChecks implements SimulatedNetwork.Observer {
     return entries;
   }
 
+  /** Of the entries behind the one index, up to the other. */
+  public long bytesBetween(long behind, long last) {
+    return entries.bytesBetween(behind, last);
+  }
+
   /** That machine's disk is another's or none: what was said before binds another incarnation. */
   public void forget(int slot) {
     terms[slot] = 0;

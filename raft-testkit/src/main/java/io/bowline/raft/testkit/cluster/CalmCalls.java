@@ -42,6 +42,7 @@ final class CalmCalls implements CalmListener, CallsInCalm {
   private final CalmBound bound;
   private final CallsUnderWay underWay;
   private final CallsInTrouble trouble;
+  private final NearbyReads nearby;
   private final Set<Asked> open = new LinkedHashSet<>();
   private final Map<String, List<Asked>> answered = new TreeMap<>();
 
@@ -56,6 +57,7 @@ final class CalmCalls implements CalmListener, CallsInCalm {
     this.settings = settings;
     this.bound = CalmBound.of(settings);
     this.underWay = cluster.history().underWay();
+    this.nearby = new NearbyReads(cluster);
     this.trouble = new CallsInTrouble(cluster, settings);
     this.answeredTo = new long[cluster.machines()];
     this.overloadedAt = new long[cluster.machines()];
@@ -69,14 +71,18 @@ final class CalmCalls implements CalmListener, CallsInCalm {
     private final long at = simulation.now();
     private final int before = underWay.heldCount();
     private final boolean settles;
-    private long queuedBytes = underWay.bytes();
+    private long queuedBytes;
     private long heldBytes = underWay.heldBytes();
     private long took;
+
+    private final long lagBytes;
 
     private Asked(Kind kind, Caller caller, int slot) {
       this.kind = kind;
       this.caller = caller;
       this.slot = slot;
+      this.lagBytes = kind == Kind.READ_NEARBY ? nearby.lagBytes(slot) : 0;
+      this.queuedBytes = underWay.bytes() + lagBytes;
       this.settles =
           slot >= cluster.size()
               && (kind == Kind.READ_NEARBY || answeredTo[slot] <= inTroubleUntil(slot));
@@ -90,7 +96,7 @@ final class CalmCalls implements CalmListener, CallsInCalm {
 
     @Override
     public void sent() {
-      queuedBytes = underWay.bytes();
+      queuedBytes = underWay.bytes() + lagBytes;
       heldBytes = underWay.heldBytes();
     }
 
@@ -158,22 +164,13 @@ final class CalmCalls implements CalmListener, CallsInCalm {
 
   @Override
   public @Nullable Asked asked(Kind kind, int slot) {
-    if (!cluster.calm().isCalm() || (kind == Kind.READ_NEARBY && asksAnOutsider(slot))) {
+    if (!cluster.calm().isCalm() || (kind == Kind.READ_NEARBY && nearby.asksAnOutsider(slot))) {
       return null;
     }
     Asked asked = new Asked(kind, slot < cluster.size() ? Caller.NODE : Caller.CLIENT, slot);
     open.add(asked);
     openings += kind == Kind.OPENING || kind == Kind.REPEATED ? 1 : 0;
     return asked;
-  }
-
-  /**
-   * A node that is added in calm catches up first; a client may have to give its nearest one up.
-   */
-  private boolean asksAnOutsider(int slot) {
-    int nearest =
-        slot < cluster.size() ? slot : cluster.clients().get(slot - cluster.size()).nearest();
-    return nearest >= 0 && !cluster.calm().takesPart(nearest);
   }
 
   /** Of a call that would be asked now. */
