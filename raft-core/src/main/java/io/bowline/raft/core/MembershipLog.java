@@ -9,7 +9,6 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotMeta;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -148,12 +147,16 @@ final class MembershipLog {
 
   /** How many voters but that one come before this node: by priority, then by their order. */
   int rankBeside(NodeId leader) {
-    return (int)
-        effective().members().stream()
-            .filter(member -> member.role().votes() && !member.id().equals(leader))
-            .sorted(Comparator.comparingInt(Member::priority).reversed())
-            .takeWhile(member -> !member.is(self))
-            .count();
+    List<Member> members = effective().members();
+    int own = slot(self);
+    int priority = own < members.size() ? members.get(own).priority() : Integer.MIN_VALUE;
+    int rank = 0;
+    for (int i = 0; i < members.size(); i++) {
+      Member other = members.get(i);
+      boolean isAhead = other.priority() > priority || (other.priority() == priority && i < own);
+      rank += isAhead && other.role().votes() && !other.id().equals(leader) ? 1 : 0;
+    }
+    return rank;
   }
 
   /** Whether two majorities have to agree. */

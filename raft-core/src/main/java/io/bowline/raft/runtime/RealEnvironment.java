@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.core.Rehearsal;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import java.security.SecureRandom;
@@ -28,6 +29,10 @@ final class RealEnvironment implements NodeEnvironment {
   private static final int STATE_THREADS = 4;
   private static final int SPARE_CALLBACK_THREADS = 256;
   private static final long SPARE_SECONDS = 5;
+
+  static {
+    Rehearsal.play(); // once in a JVM whose time is real
+  }
 
   private final Map<Stage, StageExecutor> own = new EnumMap<>(Stage.class);
   private final @Nullable Executor callbacks;
