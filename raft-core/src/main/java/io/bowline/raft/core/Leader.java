@@ -156,8 +156,7 @@ final class Leader implements Role {
     } else if (message instanceof Message.HeartbeatReply reply) {
       beatAnswered(peer, reply);
     } else if (message instanceof Message.ReadIndex ask && answersReads()) {
-      reads.add(sender, ask);
-      beatForReads();
+      answer(ask, sender);
     } else if (message instanceof Message.ReleaseReply) {
       lease.released(sender);
       transfers.goOn();
@@ -284,6 +283,20 @@ final class Leader implements Role {
     }
     reads.add(read);
     beatForReads();
+  }
+
+  /**
+   * protocol 33: the asker was in this term after its reads had come, which is all that its answer
+   * to a round would say. If it is a quorum with this node, no later term had committed by then.
+   */
+  private void answer(Message.ReadIndex ask, Peer sender) {
+    Peer self = state.selfPeer();
+    if (Quorum.isReached(state.members.effective(), of -> of.equals(sender) || of.equals(self))) {
+      reads.answer(sender, ask.question(), state.commitIndex());
+    } else {
+      reads.add(sender, ask);
+      beatForReads();
+    }
   }
 
   boolean answersReads() {

@@ -59,10 +59,13 @@ final class ReadQueue {
     if (asker == null) {
       state.readsReady(ticket, index);
     } else {
-      state.sendWhenBallotDurable(
-          asker.member(),
-          new Message.ReadIndexReply(state.self(), state.term(), asker.question(), index));
+      answer(asker.member(), asker.question(), index);
     }
+  }
+
+  void answer(Peer member, long question, long index) {
+    state.sendWhenBallotDurable(
+        member, new Message.ReadIndexReply(state.self(), state.term(), question, index));
   }
 
   /** Whether somebody waits and no round is under way that would serve the next ones, too. */

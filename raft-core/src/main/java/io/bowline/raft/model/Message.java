@@ -133,6 +133,6 @@ public sealed interface Message {
    */
   record ReadIndex(NodeId from, long term, long question) implements Message {}
 
-  /** So much was committed at a round that began after the question came, and was confirmed. */
+  /** All that was committed when the question left stands at or below that index. */
   record ReadIndexReply(NodeId from, long term, long question, long index) implements Message {}
 }

@@ -8,14 +8,12 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Each fresh read has its reason on the wire: a round behind it, a lease in hand, or a leader's
- * answer to a question, which has a round behind it in turn (thesis §6.4).
+ * answer to a question, which has a round behind it in turn (thesis §6.4) unless the two are a
+ * quorum.
  */
 public final class ReadChecks implements SimulatedNetwork.Observer {
   /** A question at the one who is asked. */
@@ -24,14 +22,17 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
   /** When it has come first, and what was committed then. */
   private record Arrival(long at, long committed) {}
 
+  /** In which term it has left, and what was committed then. */
+  private record Departure(long term, long committed) {}
+
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final QuorumContact contact;
   private final Rounds rounds = new Rounds();
   private final LeaseChecks leases;
 
-  /** The numbers that each node has used, over all its lives. */
-  private final Map<Integer, Set<Long>> asked = new HashMap<>();
+  /** By their numbers, the questions of each node, over all its lives. */
+  private final Map<Integer, Map<Long, Departure>> asked = new HashMap<>();
 
   private final Map<Question, Arrival> arrivals = new HashMap<>();
 
@@ -87,18 +88,36 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
   public void sent(int from, int to, Message message) {
     if (message instanceof Message.Heartbeat beat) {
       rounds.sent(beat, simulation.now());
-    } else if (message instanceof Message.ReadIndex ask
-        && !asked.computeIfAbsent(from, slot -> new HashSet<>()).add(ask.question())) {
-      throw protocol.fail(
-          "QUESTION_IS_NEW", from, "asks with a number that it has used before: " + ask);
+    } else if (message instanceof Message.ReadIndex ask) {
+      left(from, ask);
     } else if (message instanceof Message.ReadIndexReply reply) {
-      requireRound(from, arrivals.get(new Question(from, to, reply.question())), reply);
+      Arrival came = arrivals.get(new Question(from, to, reply.question()));
+      if (came != null && !isConfirmedByAsker(from, to, came, reply)) {
+        requireRound(from, came, reply);
+      }
     }
     leases.sent(from, to, message);
   }
 
-  private void requireRound(int leader, @Nullable Arrival came, Message.ReadIndexReply reply) {
-    if (came == null || misledUntil[leader] >= came.at()) {
+  private void left(int asker, Message.ReadIndex ask) {
+    Departure now = new Departure(ask.term(), protocol.commitIndex());
+    if (asked.computeIfAbsent(asker, slot -> new HashMap<>()).put(ask.question(), now) != null) {
+      throw protocol.fail(
+          "QUESTION_IS_NEW", asker, "asks with a number that it has used before: " + ask);
+    }
+  }
+
+  private boolean isConfirmedByAsker(
+      int leader, int asker, Arrival came, Message.ReadIndexReply reply) {
+    Departure left = asked.getOrDefault(asker, Map.of()).get(reply.question());
+    return left != null
+        && left.term() == reply.term()
+        && reply.index() >= left.committed()
+        && protocol.isQuorumWith(leader, came.at(), peer -> peer == asker);
+  }
+
+  private void requireRound(int leader, Arrival came, Message.ReadIndexReply reply) {
+    if (misledUntil[leader] >= came.at()) {
       return; // its number, or that of a round, was misheard
     }
     if (reply.index() < came.committed()

@@ -147,12 +147,20 @@ class LeadershipChecksTest {
     Message answer = new Message.ReadIndexReply(Names.id(0), 1, 7, 1);
     say(0, 1, new Message.Heartbeat(Names.id(0), 1, 1, 1, 0, 0));
     pass(1);
-    say(2, 0, new Message.ReadIndex(Names.id(2), 1, 7));
+    say(2, 0, new Message.ReadIndex(Names.id(2), 0, 7)); // says nothing of the leader's term
     say(1, 0, new Message.HeartbeatReply(Names.id(1), 1, 1, 1));
     assertSeen("QUESTION_CONFIRMED", () -> say(0, 2, answer));
 
     round(2, 0);
     assertThatCode(() -> say(0, 2, answer)).doesNotThrowAnyException();
+  }
+
+  @Test
+  void whoIsAQuorumWithItsLeaderIsAnsweredWithoutARound() {
+    say(2, 0, new Message.ReadIndex(Names.id(2), 1, 7));
+
+    assertThatCode(() -> say(0, 2, new Message.ReadIndexReply(Names.id(0), 1, 7, 1)))
+        .doesNotThrowAnyException();
   }
 
   @Test
