@@ -68,9 +68,7 @@ final class ClientRequests<C, R> {
         refuse(request.id(), told == null ? UNGREETED : new Refusal.OtherFounding(told, here));
       }
     }
-    if (!greeted.isEmpty()) {
-      execute(greeted);
-    }
+    execute(greeted); // also none: a follower has linked this code when its leader goes
   }
 
   private void greet(ClientRequest.Greet greet, FoundingId here, Greetings greetings) {

@@ -33,9 +33,10 @@ final class Budget {
     return null;
   }
 
-  void give(int length) {
+  /** So many calls of so many bytes in all are over. */
+  void give(int calls, long length) {
     bytes.addAndGet(-length);
-    requests.decrementAndGet();
+    requests.addAndGet(-calls);
   }
 
   int requests() {

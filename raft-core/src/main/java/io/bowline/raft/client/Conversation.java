@@ -110,14 +110,18 @@ final class Conversation {
     }
     Link scout = route.scoutToGreet();
     if (scout != null) {
-      queue.greet(scout, new OwnCall(Call.Kind.GREET), pinned.founding());
+      greet(scout);
     }
     Link link = route.writable();
     if (link != null && link.greeted) {
       queue.sendOver(link, session);
     } else if (link != null && link.greeting == null) {
-      queue.greet(link, new OwnCall(Call.Kind.GREET), pinned.founding());
+      greet(link);
     }
+  }
+
+  private void greet(Link link) {
+    queue.greet(link, new OwnCall(Call.Kind.GREET), pinned.founding());
   }
 
   long untilNextNanos() {
@@ -133,7 +137,9 @@ final class Conversation {
   // Links.
 
   void opened(Link link) {
-    route.opened(link);
+    if (route.opened(link)) {
+      greet(link);
+    }
   }
 
   void writable(Link link) {

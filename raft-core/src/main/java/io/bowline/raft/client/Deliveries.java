@@ -166,7 +166,7 @@ final class Deliveries {
         deliverer = Thread.currentThread();
         for (Call call = next(); call != null; call = next()) {
           complete(call);
-          completed.incrementAndGet();
+          completed.setOpaque(completed.getOpaque() + 1); // it only has to move
         }
         boolean goesOn = stepAside();
         afterwards.run();

@@ -32,7 +32,6 @@ final class LeaderCache {
   private List<String> members = List.of();
   private long membersIndex = -1;
   private String target;
-  private boolean hinted;
 
   /** From when on every address is tried; null while a leader answers. */
   private @Nullable Long impatientAtNanos;
@@ -58,11 +57,6 @@ final class LeaderCache {
   /** As a node has last told them; empty before. */
   List<String> members() {
     return members;
-  }
-
-  /** Whether a node named the target as the leader; otherwise it is a guess. */
-  boolean isHinted() {
-    return hinted;
   }
 
   /** The members are there since that index; a node that lags behind teaches nothing. */
@@ -99,7 +93,7 @@ final class LeaderCache {
       gather();
     }
     target = hint;
-    hinted = true;
+
     return true;
   }
 
@@ -122,7 +116,6 @@ final class LeaderCache {
       }
     }
     target = next == null ? target : next;
-    hinted = false;
   }
 
   /**

@@ -17,9 +17,10 @@ final class Link implements ClientTransport.Listener {
   boolean writable;
 
   /**
-   * Nobody said that this node leads: until it shows, it gets one request for a leader at a time.
+   * Until its node shows that it leads, it gets one request for a leader at a time. Also behind a
+   * hint: that may be stale, and a new leader is spared the backlog of all clients in one instant.
    */
-  boolean probing;
+  boolean probing = true;
 
   /** The id of the newest request that only a leader answers; 0 if there was none. */
   long leaderRequest;
@@ -75,6 +76,7 @@ final class Link implements ClientTransport.Listener {
 
   /** Nothing is known of its node's role any more. */
   void forgetRole() {
+    probing = true;
     leaderRequest = 0;
     hasLed = false;
     follows = false;

@@ -20,6 +20,7 @@ final class PendingCalls {
   private final CallList calls = new CallList();
 
   private List<Call> ended = new ArrayList<>();
+  private long endedBytes;
 
   PendingCalls(long timeoutNanos, Budget budget) {
     this.timeoutNanos = timeoutNanos;
@@ -46,7 +47,7 @@ final class PendingCalls {
     if (numbered != null) {
       numbered.ended(call);
     }
-    budget.give(call.payload.length());
+    endedBytes += call.payload.length();
     ended.add(call);
   }
 
@@ -97,12 +98,15 @@ final class PendingCalls {
     }
   }
 
+  /** Their room is free from now on: before any of their callers is told. */
   List<Call> takeEnded() {
     if (ended.isEmpty()) {
       return List.of();
     }
     List<Call> taken = ended;
     ended = new ArrayList<>();
+    budget.give(taken.size(), endedBytes);
+    endedBytes = 0;
     return taken;
   }
 }

@@ -29,7 +29,7 @@ public final class RaftClientBuilder<C, R> {
   private @Nullable Codec<?> replies;
   private List<String> addresses = List.of();
   private @Nullable String readFrom;
-  private boolean standby;
+  private boolean standby = true;
   private @Nullable ClientTransport transport;
   private @Nullable ClientEnvironment environment;
   private @Nullable Executor callbacks;
@@ -106,9 +106,9 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Whether the client stays connected to all members, not to the leader alone; off by default.
-   * When the leader changes it then asks the next one at once. Without it all clients connect anew
-   * at that moment, which takes longer than a hand-over does. It costs an idle connection to each
+   * Whether the client stays connected to all members, not to the leader alone; on by default. When
+   * the leader changes it then asks the next one at once. Without it all clients connect anew at
+   * that moment, which takes longer than a hand-over does. It costs an idle connection to each
    * member, and while the client is in use an attempt to connect to each one that is down, every
    * one to two {@link #attemptTimeout}s.
    *

@@ -111,7 +111,7 @@ final class Route {
     Link idle = standby == null ? null : standby.take(address, now);
     Link next = idle == null ? new Link(address, home != null, loop, now) : idle;
     next.forgetRole();
-    next.probing = !leaders.isHinted();
+
     current = next;
     if (idle == null) {
       connect(next);
@@ -145,11 +145,13 @@ final class Route {
     }
   }
 
-  void opened(Link link) {
+  /** Says whether it is an idle one: that is greeted now, so that its first call need not wait. */
+  boolean opened(Link link) {
     if (!link.closed) {
       link.open = true;
       link.writable = true;
     }
+    return link.open && standby != null && standby.holds(link);
   }
 
   void writable(Link link) {

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The idle links of a client to members that do not lead, one to each at most: whichever of them
- * leads next is asked without connecting first. Nothing is under way on them.
+ * leads next is asked without connecting and greeting first. Nothing but a greeting is under way on
+ * them.
  */
 final class Standby {
   private final Map<String, Link> links = new LinkedHashMap<>();
@@ -36,6 +37,10 @@ final class Standby {
     return null;
   }
 
+  boolean holds(Link link) {
+    return links.get(link.address) == link;
+  }
+
   /** A link that owes nothing, and is not needed now. */
   void keep(Link link) {
     if (isOver || link.closed || links.putIfAbsent(link.address, link) != null) {
@@ -48,8 +53,8 @@ final class Standby {
   }
 
   /**
-   * If it is time: closes the links to those that are no members, and those that have not opened
-   * since the last time.
+   * If it is time: closes the links to those that are no members, and those that have not been
+   * greeted since the last time.
    *
    * @return the members to which links are to be made now
    */
@@ -58,7 +63,7 @@ final class Standby {
       return List.of();
     }
     putOff(nowNanos);
-    closeIf(link -> !link.open || !members.contains(link.address));
+    closeIf(link -> !link.greeted || !members.contains(link.address));
     return members.stream().filter(one -> !one.equals(leader) && !links.containsKey(one)).toList();
   }
 

@@ -218,7 +218,10 @@ class RaftClientLeaderTest extends ClientUnderTest {
     guessed.notLeader(guessed.lastRequest(), "d");
     Talk hinted = nodes.last().open();
 
-    assertThat(hinted.lastBatch()).hasSize(5);
+    assertThat(hinted.received()).hasSize(1);
+    hinted.done(hinted.lastRequest(), 9, "");
+
+    assertThat(hinted.lastBatch()).hasSize(4);
   }
 
   @Test

@@ -50,11 +50,11 @@ class RaftClientStandbyTest extends ClientUnderTest {
   @Test
   void aHintIsFollowedOverTheIdleLinkAndTheOldOneIsKeptForTheWayBack() {
     Talk next = to("b").open();
+    assertThat(next.greetings).hasSize(1);
     assertThat(next.received()).isEmpty();
 
     CompletableFuture<Outcome<String>> read = ready.query("x");
     leader.notLeader(leader.lastRequest(), "b");
-    assertThat(next.greetings).hasSize(1);
     next.notLeader(next.lastRequest(), "a");
     leader.done(leader.lastRequest(), 10, "y");
     time.settle();

@@ -102,6 +102,7 @@ public final class SimulatedClient<C, R> {
             .environment(environment.forClient())
             .timeout(Duration.ofNanos(settings.timeoutNanos()))
             .attemptTimeout(Duration.ofNanos(settings.attemptNanos()))
+            .standby(own.split("standby").nextInt(2) == 0)
             .maxInFlight(settings.maxInFlight())
             .maxInFlightBytes(settings.maxInFlightBytes());
     client = (nearest < 0 ? builder : builder.readFrom(Names.address(nearest))).open();

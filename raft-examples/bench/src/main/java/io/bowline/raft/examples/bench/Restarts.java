@@ -33,7 +33,7 @@ final class Restarts {
       names = "--standby",
       arity = "1",
       defaultValue = "true",
-      description = "Whether the clients stay connected to all nodes.")
+      description = "Whether the clients stay connected to all nodes, as they do by default.")
   boolean standby;
 
   @Option(names = "--warmup", defaultValue = "10", description = "Seconds of rising load.")
