@@ -11,13 +11,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param peers how many other nodes there are
  * @param groups that it serves
+ * @param clients how many connections of clients it may have
  * @param files of its log, and pieces of 64 KiB of them
  * @param terms that its log knows
  * @param tailBytes of frames that it keeps in memory, and the largest message beside them
  * @param allAnswer whether no peer is cut off: what was sent to such a one waits for ever
  */
 public record LeakChecks(
-    int peers, int groups, long files, long terms, long tailBytes, boolean allAnswer) {
+    int peers, int groups, int clients, long files, long terms, long tailBytes, boolean allAnswer) {
   private static final int FEW = 24;
   private static final int FOR_EACH_PEER = 8;
   private static final long FEW_BYTES = 64 << 10;
@@ -114,6 +115,7 @@ public record LeakChecks(
     long usual = FEW + (long) FOR_EACH_PEER * peers * groups;
     return usual
         + (FILES.contains(name) ? files : 0)
+        + (name.equals("ClientNews.audience") ? clients : 0)
         + (name.equals("LogOutline.runs") ? terms : 0);
   }
 

@@ -65,7 +65,7 @@ public final class AtRest {
     for (SimulatedClient<?, ?> client : cluster.clients()) {
       Life life = client.life();
       if (life != null && !life.isDead()) { // who crashed holds what it had asked for
-        LeakChecks allowed = new LeakChecks(cluster.size(), 1, 0, 0, 0, true);
+        LeakChecks allowed = new LeakChecks(cluster.size(), 1, 0, 0, 0, 0, true);
         requireLean(client.slot(), client.client(), allowed);
       }
     }
@@ -176,6 +176,7 @@ public final class AtRest {
         new LeakChecks(
             cluster.size() - 1,
             groups,
+            2 * cluster.clients().size(), // one to the leader, one to read from
             files,
             terms,
             Math.max(node.settings().tailCacheBytes(), largest) + 3 * largest,

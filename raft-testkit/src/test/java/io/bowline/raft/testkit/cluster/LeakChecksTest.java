@@ -99,7 +99,7 @@ class LeakChecksTest {
   }
 
   private @Nullable String leak() {
-    LeakChecks allowed = new LeakChecks(2, 1, 8, 8, 4 << 20, true);
+    LeakChecks allowed = new LeakChecks(2, 1, 0, 8, 8, 4 << 20, true);
     return allowed.leak(Holdings.of(Objects.requireNonNull(cluster.node(0).node())));
   }
 }
