@@ -1,0 +1,110 @@
+package io.bowline.raft.examples.recipes;
+
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The names of a file system, whose contents lie elsewhere as blobs (docs/cookbook/files.md). */
+class FileTree extends TextMachine<FileTree.State> {
+  /** In the place of a blob's name, which is one word. */
+  static final String DIRECTORY = "a directory";
+
+  static final class State {
+    /** By whole paths; the root is the empty one, and is not kept. */
+    final TreeMap<String, String> blobs = new TreeMap<>();
+  }
+
+  FileTree() {
+    super(State.class, new State());
+  }
+
+  @Override
+  String execute(Words command, long nowMillis) throws Words.Unfit {
+    return switch (command.verb()) {
+      case "mkdir" -> create(path(command, 1), DIRECTORY);
+      case "link" -> link(path(command, 1), command.word(2));
+      case "move" -> move(path(command, 1), path(command, 2));
+      case "remove" -> remove(path(command, 1));
+      default -> throw command.unknown("mkdir PATH, link PATH BLOB, move FROM TO, remove PATH");
+    };
+  }
+
+  private static String path(Words words, int at) throws Words.Unfit {
+    String path = words.word(at);
+    if (!path.startsWith("/") || path.endsWith("/") || path.contains("//")) {
+      throw new Words.Unfit("'" + path + "' is no path such as /a/b");
+    }
+    return path;
+  }
+
+  boolean hasParent(String path) {
+    String parent = path.substring(0, path.lastIndexOf('/'));
+    return parent.isEmpty() || DIRECTORY.equals(state.blobs.get(parent));
+  }
+
+  /** All that lies in that directory, however deep: '0' is the character behind '/'. */
+  SortedMap<String, String> below(String path) {
+    return state.blobs.subMap(path + "/", path + "0");
+  }
+
+  private String create(String path, String blob) {
+    if (!hasParent(path)) {
+      return "no directory above " + path;
+    }
+    return state.blobs.putIfAbsent(path, blob) == null ? "ok" : "exists";
+  }
+
+  /** The reply names the blob that lost this name: its caller may delete it. */
+  private String link(String path, String blob) {
+    String before = state.blobs.get(path);
+    if (before == null || before.equals(DIRECTORY)) {
+      return create(path, blob);
+    }
+    state.blobs.put(path, blob);
+    return "ok, was " + before;
+  }
+
+  /** One command, so nobody sees half of it, and two moves cannot make a loop. */
+  private String move(String from, String to) {
+    String blob = state.blobs.get(from);
+    if (blob == null || to.startsWith(from + "/")) {
+      return blob == null ? "absent" : "into itself";
+    }
+    String created = create(to, blob);
+    if (created.equals("ok")) {
+      state.blobs.remove(from);
+      for (String path : List.copyOf(below(from).keySet())) {
+        state.blobs.put(to + path.substring(from.length()), state.blobs.remove(path));
+      }
+    }
+    return created;
+  }
+
+  String remove(String path) {
+    if (!below(path).isEmpty()) {
+      return "not empty";
+    }
+    String before = state.blobs.remove(path);
+    return before == null ? "absent" : "ok, was " + before;
+  }
+
+  @Override
+  String answer(Words query) throws Words.Unfit {
+    if (!query.verb().equals("list")) {
+      throw query.unknown("list PATH");
+    }
+    return below(query.word(1).equals("/") ? "" : path(query, 1)).toString();
+  }
+
+  public static void main(String[] args) throws Exception {
+    try (LocalGroup files = new LocalGroup(FileTree::new)) {
+      files.write("mkdir /draft");
+      files.write("link /draft/report blob-17"); // the blob is stored first, and named afterwards
+      files.write("link /draft/report blob-18");
+      files.write("remove /draft");
+      files.write("move /draft /draft/old");
+      files.write("move /draft /final");
+      files.read("list /");
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package io.bowline.raft.examples.recipes;
+
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/** A key-value store with compare-and-set and watches (docs/cookbook/store.md). */
+class KeyValueStore extends TextMachine<KeyValueStore.State> {
+  static final int CHANGES_KEPT = 100;
+
+  /** {@code revision} is that of the change which has set it. */
+  record Value(long revision, String text) {}
+
+  static final class State {
+    long revision;
+    final TreeMap<String, Value> values = new TreeMap<>();
+    final TreeMap<Long, String> changes = new TreeMap<>();
+  }
+
+  KeyValueStore() {
+    super(State.class, new State());
+  }
+
+  @Override
+  String execute(Words command, long nowMillis) throws Words.Unfit {
+    return switch (command.verb()) {
+      case "put" -> put(command.word(1), command.word(2));
+      case "cas" -> compareAndSet(command.word(1), command.number(2), command.word(3));
+      case "delete" -> delete(command.word(1));
+      default -> throw command.unknown("put KEY VALUE, cas KEY REVISION VALUE, delete KEY");
+    };
+  }
+
+  private String put(String key, String text) {
+    long revision = changed(key + "=" + text);
+    state.values.put(key, new Value(revision, text));
+    return "ok " + revision;
+  }
+
+  /** By revision, not by value: a value may have changed and changed back. 0 stands for absent. */
+  String compareAndSet(String key, long expected, String text) {
+    Value value = state.values.get(key);
+    long revision = value == null ? 0 : value.revision();
+    return revision == expected ? put(key, text) : "conflict " + revision;
+  }
+
+  private String delete(String key) {
+    return state.values.remove(key) == null ? "absent" : "ok " + changed(key + " deleted");
+  }
+
+  private long changed(String what) {
+    state.changes.put(++state.revision, what);
+    state.changes.remove(state.revision - CHANGES_KEPT);
+    return state.revision;
+  }
+
+  @Override
+  String answer(Words query) throws Words.Unfit {
+    return switch (query.verb()) {
+      case "get" -> {
+        Value value = state.values.get(query.word(1));
+        yield value == null ? "absent" : value.revision() + " " + value.text();
+      }
+      case "changes" -> changesBehind(query.number(1));
+      default -> throw query.unknown("get KEY, changes REVISION");
+    };
+  }
+
+  /** A watcher that is too late is told so: it reads anew, and never misses a change unknowing. */
+  private String changesBehind(long revision) {
+    return revision < state.revision - CHANGES_KEPT
+        ? "forgotten " + state.revision
+        : state.changes.tailMap(revision, false).toString();
+  }
+
+  /**
+   * The changes behind that revision, as soon as there are any. A watch is a read that waits for
+   * the next index, so nobody is called from inside apply; not each entry is a change, so it asks
+   * again.
+   */
+  static CompletableFuture<Outcome<String>> watch(
+      RaftClient<String, String> client, long revision, Outcome.Committed<String> seen) {
+    ReadMode next = new ReadMode.AtLeast(seen.founding(), seen.index() + 1);
+    return client
+        .query("changes " + revision, next)
+        .thenCompose(
+            outcome ->
+                outcome instanceof Outcome.Committed<String> read && read.reply().equals("{}")
+                    ? watch(client, revision, read)
+                    : CompletableFuture.completedFuture(outcome));
+  }
+
+  public static void main(String[] args) throws Exception {
+    try (LocalGroup store = new LocalGroup(KeyValueStore::new)) {
+      Outcome.Committed<String> seen = store.write("cas colour 0 red");
+
+      var watch = watch(store.client, 1, seen);
+      store.write("cas colour 1 green");
+      store.show("changes 1", watch);
+
+      store.write("cas colour 1 blue");
+      store.read("get colour");
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package io.bowline.raft.examples.recipes;
+
+import java.util.TreeMap;
+
+/** Locks that expire, with fencing tokens; who holds one leads (docs/cookbook/locks.md). */
+class Locks extends TextMachine<Locks.State> {
+  record Hold(String owner, long token, long untilMillis) {}
+
+  static final class State {
+    /** Over all locks, so that a released lock need not be remembered. */
+    long lastToken;
+
+    final TreeMap<String, Hold> holds = new TreeMap<>();
+  }
+
+  /**
+   * A resource that a lock protects. It decides by itself, for a holder can stand still between any
+   * look at its lock and its write.
+   */
+  static final class Fenced {
+    private long highest;
+
+    synchronized boolean admits(long token) {
+      highest = Math.max(highest, token);
+      return token == highest;
+    }
+  }
+
+  Locks() {
+    super(State.class, new State());
+  }
+
+  @Override
+  String execute(Words in, long nowMillis) throws Words.Unfit {
+    return switch (in.verb()) {
+      case "acquire" -> acquire(in.word(1), in.word(2), in.number(3), nowMillis);
+      case "release" -> release(in.word(1), in.number(2));
+      default -> throw in.unknown("acquire LOCK OWNER MILLIS, release LOCK TOKEN");
+    };
+  }
+
+  /** The owner renews by asking again, and keeps its token unless somebody had the lock between. */
+  private String acquire(String lock, String owner, long millis, long nowMillis) {
+    Hold hold = state.holds.get(lock);
+    boolean renews = hold != null && hold.owner().equals(owner);
+    if (hold != null && !renews && hold.untilMillis() > nowMillis) {
+      return "held by " + hold.owner();
+    }
+    long token = hold != null && renews ? hold.token() : nextToken();
+    state.holds.put(lock, new Hold(owner, token, nowMillis + millis));
+    return "token " + token;
+  }
+
+  long nextToken() {
+    return ++state.lastToken;
+  }
+
+  /** By token, not by owner: a release that comes late does not end a later hold. */
+  private String release(String lock, long token) {
+    Hold hold = state.holds.get(lock);
+    if (hold == null || hold.token() != token) {
+      return "stale";
+    }
+    state.holds.remove(lock);
+    return "released";
+  }
+
+  /** Who has had it last; a query knows no time, so whether that has expired shows by acquiring. */
+  @Override
+  String answer(Words query) throws Words.Unfit {
+    if (!query.verb().equals("holder")) {
+      throw query.unknown("holder LOCK");
+    }
+    Hold hold = state.holds.get(query.word(1));
+    return hold == null ? "nobody" : hold.owner() + " " + hold.token();
+  }
+
+  static long token(String reply) {
+    return Long.parseLong(reply.substring("token ".length()));
+  }
+
+  public static void main(String[] args) throws Exception {
+    try (LocalGroup locks = new LocalGroup(Locks::new)) {
+      long ann = token(locks.write("acquire leader ann 0").reply()); // and stands still too long
+      long bob = token(locks.write("acquire leader bob 60000").reply());
+      locks.write("acquire leader ann 60000");
+      locks.read("holder leader");
+
+      Fenced disk = new Fenced();
+      System.out.println("bob may write: " + disk.admits(bob));
+      System.out.println("ann may write: " + disk.admits(ann));
+    }
+  }
+}

@@ -1,0 +1,130 @@
+package io.bowline.raft.examples.recipes;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** A queue in partitions, which the consumers of each group share (docs/cookbook/queue.md). */
+class MessageQueue extends TextMachine<MessageQueue.State> {
+  static final int PARTITIONS = 4;
+  static final int MOST_MESSAGES = 10_000;
+
+  static final class Partition {
+    long end;
+    final TreeMap<Long, String> messages = new TreeMap<>();
+  }
+
+  static final class Group {
+    final TreeSet<String> consumers = new TreeSet<>();
+
+    /** Of each partition, the offset of the first message that is not done. */
+    final long[] offsets = new long[PARTITIONS];
+
+    boolean owns(String consumer, long partition) {
+      return consumers.contains(consumer)
+          && partition < PARTITIONS
+          && partition % consumers.size() == consumers.headSet(consumer).size();
+    }
+  }
+
+  static final class State {
+    final List<Partition> partitions =
+        List.of(new Partition(), new Partition(), new Partition(), new Partition());
+    final TreeMap<String, Group> groups = new TreeMap<>();
+  }
+
+  MessageQueue() {
+    super(State.class, new State());
+  }
+
+  @Override
+  String execute(Words in, long nowMillis) throws Words.Unfit {
+    return switch (in.verb()) {
+      case "send" -> send(in.word(1), in.word(2));
+      case "join" -> join(in.word(1), in.word(2));
+      case "leave" -> group(in).consumers.remove(in.word(2)) ? "ok" : "absent";
+      case "commit" -> commit(group(in), in.word(2), in.number(3), in.number(4));
+      default -> throw in.unknown("send KEY TEXT; join, leave or commit GROUP CONSUMER ...");
+    };
+  }
+
+  private Group group(Words words) throws Words.Unfit {
+    Group group = state.groups.get(words.word(1));
+    if (group == null) {
+      throw new Words.Unfit("nobody has joined the group '" + words.word(1) + "'");
+    }
+    return group;
+  }
+
+  /** The hash of a String is the same in every JVM; that of an enum or an array is not. */
+  private String send(String key, String text) {
+    int number = Math.floorMod(key.hashCode(), PARTITIONS);
+    Partition partition = state.partitions.get(number);
+    if (partition.messages.size() >= MOST_MESSAGES) {
+      return "full";
+    }
+    partition.messages.put(partition.end, text);
+    return "sent " + number + " " + partition.end++;
+  }
+
+  /** A new group begins with the oldest message that is kept. */
+  private String join(String name, String consumer) {
+    Group group = state.groups.computeIfAbsent(name, first -> new Group());
+    for (int i = 0; i < PARTITIONS; i++) {
+      Partition partition = state.partitions.get(i);
+      group.offsets[i] = Math.max(group.offsets[i], partition.end - partition.messages.size());
+    }
+    return group.consumers.add(consumer) ? "ok" : "joined already";
+  }
+
+  private String commit(Group group, String consumer, long number, long offset) {
+    if (!group.owns(consumer, number)) {
+      return "not yours";
+    }
+    int at = (int) number;
+    if (offset != group.offsets[at] || offset == state.partitions.get(at).end) {
+      return "not next";
+    }
+    group.offsets[at]++;
+    if (isDoneByAll(at, offset)) {
+      state.partitions.get(at).messages.remove(offset);
+    }
+    return "committed";
+  }
+
+  boolean isDoneByAll(int partition, long offset) {
+    return state.groups.values().stream().allMatch(group -> group.offsets[partition] > offset);
+  }
+
+  /** The next message of each partition that this consumer owns; asking changes nothing. */
+  @Override
+  String answer(Words query) throws Words.Unfit {
+    if (!query.verb().equals("poll")) {
+      throw query.unknown("poll GROUP CONSUMER");
+    }
+    Group group = group(query);
+    List<String> next = new ArrayList<>();
+    for (int i = 0; i < PARTITIONS; i++) {
+      String text = state.partitions.get(i).messages.get(group.offsets[i]);
+      if (text != null && group.owns(query.word(2), i)) {
+        next.add(i + " " + group.offsets[i] + " " + text);
+      }
+    }
+    return next.toString();
+  }
+
+  public static void main(String[] args) throws Exception {
+    try (LocalGroup queue = new LocalGroup(MessageQueue::new)) {
+      queue.write("join billing ann");
+      queue.write("join audit eve");
+      queue.write("send a ordered");
+      queue.write("send b paid");
+      queue.read("poll billing ann");
+      queue.write("join billing bob"); // takes over the partitions 1 and 3
+      queue.write("commit billing ann 1 0");
+      queue.write("commit billing bob 1 0");
+      queue.read("poll audit eve");
+    }
+  }
+}

@@ -1,0 +1,85 @@
+package io.bowline.raft.examples.recipes;
+
+import java.util.Map;
+import java.util.TreeMap;
+
+/** A job scheduler that hands each attempt of a job out once (docs/cookbook/scheduler.md). */
+class Scheduler extends TextMachine<Scheduler.State> {
+  static final int MOST_JOBS = 10_000;
+
+  /** {@code attempt} counts the hand-outs; until {@code takenUntil} the last one has it. */
+  record Job(String task, long attempt, long takenUntil) {}
+
+  static final class State {
+    long lastId;
+    final TreeMap<Long, Job> open = new TreeMap<>();
+  }
+
+  Scheduler() {
+    super(State.class, new State());
+  }
+
+  @Override
+  String execute(Words command, long nowMillis) throws Words.Unfit {
+    return switch (command.verb()) {
+      case "submit" -> submit(command.word(1));
+      case "take" -> take(command.number(1), nowMillis);
+      case "done" -> done(command.number(1), command.number(2));
+      default -> throw command.unknown("submit TASK, take MILLIS, done JOB ATTEMPT");
+    };
+  }
+
+  private String submit(String task) {
+    if (state.open.size() >= MOST_JOBS) {
+      return "full";
+    }
+    state.open.put(++state.lastId, new Job(task, 0, 0));
+    return "job " + state.lastId;
+  }
+
+  /**
+   * The oldest job that nobody has. This is a command, not a query: if its reply is lost the client
+   * asks again in its session, and is told the same job.
+   */
+  String take(long millis, long nowMillis) {
+    for (Map.Entry<Long, Job> entry : state.open.entrySet()) {
+      Job job = entry.getValue();
+      if (job.takenUntil() <= nowMillis) {
+        Job taken = new Job(job.task(), job.attempt() + 1, nowMillis + millis);
+        entry.setValue(taken);
+        return "take " + entry.getKey() + " " + taken.attempt() + " " + job.task();
+      }
+    }
+    return "none";
+  }
+
+  /** Only the newest attempt ends a job: a worker that was too slow has been replaced. */
+  private String done(long id, long attempt) {
+    Job job = state.open.get(id);
+    if (job == null || attempt == 0 || job.attempt() != attempt) {
+      return "stale";
+    }
+    state.open.remove(id);
+    return "done " + id;
+  }
+
+  @Override
+  String answer(Words query) throws Words.Unfit {
+    if (!query.verb().equals("open")) {
+      throw query.unknown("open");
+    }
+    return state.open.size() + " of " + state.lastId;
+  }
+
+  public static void main(String[] args) throws Exception {
+    try (LocalGroup jobs = new LocalGroup(Scheduler::new)) {
+      jobs.write("submit resize-photos");
+      jobs.write("take 0"); // by a worker whose time is over at once
+      jobs.write("take 60000");
+      jobs.write("take 60000");
+      jobs.write("done 1 1");
+      jobs.write("done 1 2");
+      jobs.read("open");
+    }
+  }
+}

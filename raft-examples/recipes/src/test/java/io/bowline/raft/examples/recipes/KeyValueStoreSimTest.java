@@ -1,0 +1,78 @@
+package io.bowline.raft.examples.recipes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.testkit.ServiceUnderTest;
+import io.bowline.raft.testkit.junit.SimCluster;
+import io.bowline.raft.testkit.junit.SimTest;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+/** Clients race for one key; a model of its value says what each of them must be told. */
+class KeyValueStoreSimTest {
+  /** {@code set} is the revision of the value, 0 if there is none. */
+  private record Key(long revision, long set, String text, String told) {
+    Key after(String command) {
+      String[] words = command.split(" ", -1);
+      long next = revision + 1;
+      if (words[0].equals("delete")) {
+        return set == 0 ? new Key(revision, 0, "", "absent") : new Key(next, 0, "", "ok " + next);
+      }
+      return words[0].equals("cas") && Long.parseLong(words[2]) != set
+          ? new Key(revision, set, text, "conflict " + set)
+          : new Key(next, next, words[words.length - 1], "ok " + next);
+    }
+
+    String answer(String asked) {
+      if (!asked.startsWith("get")) {
+        return told;
+      }
+      return set == 0 ? "absent" : set + " " + text;
+    }
+  }
+
+  private static ServiceUnderTest<String, String, KeyValueStore> service(
+      Supplier<KeyValueStore> store) {
+    return Recipes.service(store)
+        .asking(
+            (random, serial) ->
+                Recipes.any(
+                    random,
+                    "put k v" + serial,
+                    "delete k",
+                    "cas k 0 v" + serial,
+                    "cas k " + random.nextLong(serial) + " v" + serial))
+        .querying(random -> "get k")
+        .explainedBy(new Key(0, 0, "", ""), Key::after, Key::answer);
+  }
+
+  @SimTest(seeds = Recipes.SEEDS, seconds = Recipes.SECONDS)
+  void eachReplyIsThatOfOneCopyAskedInTurn(SimCluster cluster) {
+    cluster.run(service(KeyValueStore::new));
+  }
+
+  @Test
+  void aCompareAndSetThatTakesZeroForAnyRevisionIsFound() {
+    class Broken extends KeyValueStore {
+      @Override
+      String compareAndSet(String key, long expected, String text) {
+        return expected == 0
+            ? execute("put " + key + " " + text, 0)
+            : super.compareAndSet(key, expected, text);
+      }
+    }
+
+    assertThat(Recipes.finding(service(Broken::new))).startsWith("MODEL");
+  }
+
+  @Test
+  void aWatcherThatIsTooLateIsToldSo() {
+    KeyValueStore store = new KeyValueStore();
+    for (int i = 0; i <= KeyValueStore.CHANGES_KEPT; i++) {
+      store.execute("put k v", 0);
+    }
+
+    assertThat(store.query("changes 0")).isEqualTo("forgotten 101");
+    assertThat(store.query("changes 1")).startsWith("{2=k=v, ").endsWith(" 101=k=v}");
+  }
+}

@@ -1,0 +1,50 @@
+package io.bowline.raft.examples.recipes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.testkit.ServiceUnderTest;
+import io.bowline.raft.testkit.junit.SimCluster;
+import io.bowline.raft.testkit.junit.SimTest;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Test;
+
+/** Transfers between few accounts, from one to itself, too, and more than it has. */
+class LedgerSimTest {
+  private static String account(RandomGenerator random) {
+    return Recipes.any(random, Ledger.WORLD, "ann", "bob");
+  }
+
+  private static ServiceUnderTest<String, String, Ledger> service(Supplier<Ledger> ledger) {
+    return Recipes.service(ledger)
+        .asking(
+            random ->
+                "transfer " + account(random) + " " + account(random) + " " + random.nextInt(100))
+        .querying(random -> "audit")
+        .holding(
+            books -> {
+              assertThat(books.sum()).as("the sum").isZero();
+              assertThat(Math.min(books.balance("ann"), books.balance("bob"))).isNotNegative();
+            })
+        .endingWith(end -> assertThat(Recipes.replies(end, "booking")).doesNotHaveDuplicates());
+  }
+
+  @SimTest(seeds = Recipes.SEEDS, seconds = Recipes.SECONDS)
+  void theSumNeverChangesAndNobodyIsOverdrawn(SimCluster cluster) {
+    cluster.run(service(Ledger::new));
+  }
+
+  @Test
+  void aTransferToOneselfThatMakesMoneyIsFound() {
+    class Broken extends Ledger {
+      @Override
+      void book(String from, String to, long amount) {
+        long payee = balance(to);
+        state.cents.put(from, balance(from) - amount);
+        state.cents.put(to, payee + amount);
+      }
+    }
+
+    assertThat(Recipes.finding(service(Broken::new))).startsWith("INVARIANT").contains("the sum");
+  }
+}

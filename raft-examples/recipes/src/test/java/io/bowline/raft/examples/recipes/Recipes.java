@@ -1,0 +1,58 @@
+package io.bowline.raft.examples.recipes;
+
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.testkit.RunEnd;
+import io.bowline.raft.testkit.RunPlan;
+import io.bowline.raft.testkit.ServiceUnderTest;
+import io.bowline.raft.testkit.SimulatedRun;
+import io.bowline.raft.testkit.service.ClientCall;
+import io.bowline.raft.testkit.simulation.RunObserver;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.LongStream;
+
+/** Words that the tests of all recipes use. */
+final class Recipes {
+  /** Each recipe is run with so many seeds, and the bug that its test plants is found by them. */
+  static final int SEEDS = 4;
+
+  static final int SECONDS = 6;
+
+  private Recipes() {}
+
+  /** Its replicas are compared behind each command. */
+  static <M extends TextMachine<?>> ServiceUnderTest<String, String, M> service(
+      Supplier<M> machine) {
+    return ServiceUnderTest.<String, String, M>of(machine, Codec.utf8(), Codec.utf8())
+        .hashedBy(replica -> replica.json().hashCode());
+  }
+
+  static String any(RandomGenerator random, String... of) {
+    return of[random.nextInt(of.length)];
+  }
+
+  /** The replies to commands that begin so, in the order of the log. */
+  static List<String> replies(RunEnd<String, String> end, String beginning) {
+    return end.calls().stream()
+        .filter(call -> call.ending() == ClientCall.Ending.ACKNOWLEDGED && !call.request().query())
+        .sorted(Comparator.comparingLong(ClientCall::index))
+        .map(call -> Objects.requireNonNull(call.reply()))
+        .filter(reply -> reply.startsWith(beginning))
+        .toList();
+  }
+
+  /** What the first of those seeds says that fails. */
+  static String finding(ServiceUnderTest<String, String, ?> broken) {
+    return LongStream.rangeClosed(1, SEEDS)
+        .mapToObj(seed -> RunPlan.of(seed).withLength(Duration.ofSeconds(SECONDS)))
+        .map(plan -> new SimulatedRun(plan, RunObserver.NONE, broken).run().failure())
+        .filter(Objects::nonNull)
+        .map(failure -> String.valueOf(failure.getMessage()))
+        .findFirst()
+        .orElse("nothing was found");
+  }
+}

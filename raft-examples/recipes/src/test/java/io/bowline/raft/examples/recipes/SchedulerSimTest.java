@@ -1,0 +1,48 @@
+package io.bowline.raft.examples.recipes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.testkit.ServiceUnderTest;
+import io.bowline.raft.testkit.junit.SimCluster;
+import io.bowline.raft.testkit.junit.SimTest;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+/** Workers take jobs, are too slow for them, and report attempts that may be outdated. */
+class SchedulerSimTest {
+  private static ServiceUnderTest<String, String, Scheduler> service(Supplier<Scheduler> jobs) {
+    return Recipes.service(jobs)
+        .asking(
+            (random, serial) ->
+                Recipes.any(
+                    random,
+                    "submit task",
+                    "take " + random.nextInt(500),
+                    "done " + random.nextLong(1 + serial / 6) + " " + random.nextInt(3)))
+        .querying(random -> "open")
+        .endingWith(
+            end -> {
+              assertThat(Recipes.replies(end, "take")).as("hand-outs").doesNotHaveDuplicates();
+              assertThat(Recipes.replies(end, "done")).as("ends").doesNotHaveDuplicates();
+            });
+  }
+
+  @SimTest(seeds = Recipes.SEEDS, seconds = Recipes.SECONDS)
+  void noAttemptIsHandedOutTwiceAndNoJobEndsTwice(SimCluster cluster) {
+    cluster.run(service(Scheduler::new));
+  }
+
+  @Test
+  void aHandOutThatIsNotCountedIsFound() {
+    class Broken extends Scheduler {
+      @Override
+      String take(long millis, long nowMillis) {
+        String taken = super.take(millis, nowMillis);
+        state.open.replaceAll((id, job) -> new Job(job.task(), 0, job.takenUntil()));
+        return taken;
+      }
+    }
+
+    assertThat(Recipes.finding(service(Broken::new))).contains("hand-outs");
+  }
+}
