@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 
 /**
  * A leader hands over for a reason, to a node that holds its whole log, and behind the release of a
@@ -164,7 +165,9 @@ public final class HandOverChecks implements SimulatedNetwork.Observer {
       return;
     }
     if (!protocol.members().since(lately(from)).stream()
-        .anyMatch(members -> prefers(members, from, isLastWord ? to : -1))) {
+        .anyMatch(
+            members ->
+                prefers(members, from, voter -> !isLastWord || Names.slot(voter.id()) == to))) {
       throw protocol.fail(
           "HAND_OVER_HAS_REASON",
           from,
@@ -191,15 +194,12 @@ public final class HandOverChecks implements SimulatedNetwork.Observer {
     simulation.marks().hitIf(isLastWord, HandOverMark.YIELDED_BY_PRIORITY);
   }
 
-  /** Whether that voter, or any one if it is negative, has a higher priority than the leader. */
-  public static boolean prefers(Membership members, int leader, int voter) {
+  /** Whether one of those voters has a higher priority than the leader. */
+  public static boolean prefers(Membership members, int leader, Predicate<Member> meant) {
     Member self = members.member(Names.id(leader));
     return self != null
         && Majorities.incoming(members).stream()
-            .anyMatch(
-                other ->
-                    other.priority() > self.priority()
-                        && (voter < 0 || Names.slot(other.id()) == voter));
+            .anyMatch(other -> other.priority() > self.priority() && meant.test(other));
   }
 
   private void requireReady(int from, int to, Lead lead) {

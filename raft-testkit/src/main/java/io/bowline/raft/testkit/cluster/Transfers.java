@@ -135,7 +135,13 @@ public final class Transfers implements SimulatedNetwork.Observer {
     int leader = cluster.leaderSlot();
     return members != null
         && leader >= 0
-        && slots.stream().anyMatch(slot -> HandOverChecks.prefers(members, leader, slot));
+        && HandOverChecks.prefers(members, leader, voter -> isOneOf(slots, voter));
+  }
+
+  /** The machine may be a learner, beside a voter of its id whose directory is lost. */
+  private boolean isOneOf(List<Integer> slots, Member voter) {
+    return slots.contains(cluster.slot(voter.id()))
+        && cluster.protocol().foundings().isThere(voter);
   }
 
   private boolean hasReason(int slot) {
