@@ -12,7 +12,6 @@ import io.bowline.raft.model.Peer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SplittableRandom;
 
 /**
  * Plays a fail-over and a hand-over through on a core that belongs to no group, with peers that
@@ -43,7 +42,7 @@ public final class Rehearsal {
           Ballot.NONE,
           LogShape.EMPTY,
           Membership.of(voter(SELF), voter(OTHER)),
-          new SplittableRandom(1));
+          () -> 0); // each wait is the shortest
   private final ArrayDeque<Input> inputs = new ArrayDeque<>();
   private long now;
 
