@@ -48,15 +48,21 @@ class TimingStormTest {
   }
 
   private void requireMark(Mark mark, Fault storm) {
+    requireMark(mark, storm, 1);
+  }
+
+  private void requireMark(Mark mark, Fault storm, int mostStrikes) {
     assertThat(FaultText.parse(FaultText.format(storm))).isEqualTo(storm);
     cluster.start();
     run(storm instanceof TimingStorm.FirstLeaderAlone ? 0 : 5);
     assertThat(simulation.marks().seen()).doesNotContainKey(mark.text());
 
-    Runnable undo = storm.strike(cluster);
-    run(10);
-    undo.run();
-    run(5);
+    for (int i = 0; i < mostStrikes && !simulation.marks().seen().containsKey(mark.text()); i++) {
+      Runnable undo = storm.strike(cluster);
+      run(10);
+      undo.run();
+      run(5);
+    }
     assertThat(simulation.marks().seen()).containsKey(mark.text());
 
     long before = cluster.ghost().lastIndex();
@@ -103,10 +109,13 @@ class TimingStormTest {
     requireMark(FaultMark.READS_OUTLAST_THEIR_DEADLINE, new TimingStorm.OnlyReads(4_000 * MILLI));
   }
 
+  /** One strike does it in three seeds of five: the storm does not decide what the cut catches. */
   @Test
   void aFollowerAgreesInFrontOfAnOlderLeadersEntries() {
     requireMark(
-        ReplicationMark.MATCHED_BEFORE_OTHERS_ENTRIES, new TimingStorm.RepairFails(1_000 * MILLI));
+        ReplicationMark.MATCHED_BEFORE_OTHERS_ENTRIES,
+        new TimingStorm.RepairFails(1_000 * MILLI),
+        4);
   }
 
   @Test
