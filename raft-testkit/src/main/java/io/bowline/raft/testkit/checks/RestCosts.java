@@ -87,7 +87,7 @@ public record RestCosts(
   /** The same of one that may be known to lead, though it reaches nobody. */
   public @Nullable String excess(Spent spent, boolean leads) {
     boolean mayLead = leads || spent.asked() > 0 || peers == 0;
-    long wakeUps = looks() + (mayLead ? heartbeats() : 0);
+    long wakeUps = looks() + (mayLead ? heartbeats() : 0) + greetings(spent);
     String found = above("messages of its own", spent.asked(), (peers + broken) * heartbeats());
     long late = (long) peers * groups; // it was asked just before it was looked at
     found = found != null ? found : above("answers", spent.answered(), spent.received() + late);
@@ -100,6 +100,11 @@ public record RestCosts(
     found = found != null ? found : above("turns", spent.turns(), causes);
     found = found != null ? found : above("forces", spent.forces(), starts(spent));
     return found != null ? found : above("read-backs", spent.readBacks(), repeats());
+  }
+
+  /** For each of its two connections to a peer that is made anew, it looks after its hello. */
+  private long greetings(Spent spent) {
+    return spent.words() == 0 ? 0 : 2L * (peers + broken) * groups;
   }
 
   /** Whoever is met over a new connection may have started since: that is remembered durably. */
