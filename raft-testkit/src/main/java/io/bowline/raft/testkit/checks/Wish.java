@@ -58,6 +58,11 @@ public final class Wish {
     changes.forEach(this::note);
   }
 
+  /** Whether that node was asked for it, and it takes the vote from that id. */
+  public boolean unseats(int slot, NodeId id) {
+    return askedOf.contains(slot) && (removed.containsKey(id) || roles.get(id) == Role.LEARNER);
+  }
+
   private void note(MemberChange change) {
     if (change instanceof MemberChange.AddVoter add) {
       added.put(add.id(), add.address());

@@ -50,6 +50,13 @@ public final class Operators {
         .plannedBy(() -> alive().stream().map(errand -> errand.wish().plan()).toList());
   }
 
+  /**
+   * Whether that node may have appended the end of that voter, and not yet given it to its disk.
+   */
+  boolean unseats(int slot, NodeId id) {
+    return alive().stream().anyMatch(errand -> errand.wish().unseats(slot, id));
+  }
+
   private List<Errand> alive() {
     errands.removeIf(errand -> !errand.mayHappen());
     return errands;

@@ -256,6 +256,7 @@ public final class Transfers implements SimulatedNetwork.Observer {
     List<Membership> all = new ArrayList<>(cluster.protocol().members().since(since));
     Optional.ofNullable(cluster.node(slot).checks().effective()).ifPresent(all::add);
     return all.isEmpty()
+        || cluster.operators().unseats(slot, id)
         || all.stream()
             .anyMatch(members -> !rolesOf(members, id).equals(List.of(Member.Role.VOTER)));
   }
