@@ -53,6 +53,10 @@ public record LeakChecks(
           "Segment",
           "SealedSegments.kept");
 
+  /** The beginnings of the names of what is kept once for each connection of a client. */
+  private static final List<String> OF_A_CONNECTION =
+      List.of("ClientNews", "Greetings", "ReplyBuffer");
+
   /** They count what has ever happened, or what is armed, and nothing that waits. */
   private static final Set<String> TOTALS =
       Set.of(
@@ -115,7 +119,7 @@ public record LeakChecks(
     long usual = FEW + (long) FOR_EACH_PEER * peers * groups;
     return usual
         + (FILES.contains(name) ? files : 0)
-        + (name.equals("ClientNews.audience") ? clients : 0)
+        + (OF_A_CONNECTION.stream().anyMatch(name::startsWith) ? (long) clients * groups : 0)
         + (name.equals("LogOutline.runs") ? terms : 0);
   }
 
