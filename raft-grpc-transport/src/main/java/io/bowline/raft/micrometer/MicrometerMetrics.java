@@ -56,7 +56,10 @@ public final class MicrometerMetrics implements RaftMetrics {
     nodes.remove(key, meters);
   }
 
-  /** One node's meters, each registered when it is first used. */
+  /**
+   * One node's meters, each registered when it is first used: by builders, for the registry's own
+   * methods for {@code Tags} are missing in older versions.
+   */
   private static final class Meters implements Sink {
     private record PeerGauge(String name, NodeId peer) {}
 
@@ -107,7 +110,7 @@ public final class MicrometerMetrics implements RaftMetrics {
     public void add(String name, long delta) {
       if (!closed) {
         counters
-            .computeIfAbsent(name, n -> keep(registry.counter(n, tags)))
+            .computeIfAbsent(name, n -> keep(Counter.builder(n).tags(tags).register(registry)))
             .increment((double) delta);
       }
     }
@@ -116,7 +119,7 @@ public final class MicrometerMetrics implements RaftMetrics {
     public void time(String name, long nanos) {
       if (!closed) {
         timers
-            .computeIfAbsent(name, n -> keep(registry.timer(n, tags)))
+            .computeIfAbsent(name, n -> keep(Timer.builder(n).tags(tags).register(registry)))
             .record(nanos, TimeUnit.NANOSECONDS);
       }
     }
