@@ -1,0 +1,55 @@
+package io.bowline.raft.examples.visits;
+
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.spring.Replicated;
+import java.util.concurrent.CompletableFuture;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.annotation.Bean;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Counts visits over HTTP; each of its processes is a member, and takes writes and reads. */
+@RestController
+@SpringBootApplication(proxyBeanMethods = false)
+class BootService {
+  private final RaftClient<String, Long> group;
+
+  BootService(RaftClient<String, Long> group) {
+    this.group = group;
+  }
+
+  @Bean
+  static Replicated<String, Long> visits() {
+    return new Replicated<>(new Visits(), Codec.utf8(), Codec.int64());
+  }
+
+  @PostMapping("/visits/{guest}")
+  CompletableFuture<ResponseEntity<String>> visit(@PathVariable String guest) {
+    return group.submit(guest).thenApply(BootService::response);
+  }
+
+  @GetMapping("/visits/{guest}")
+  CompletableFuture<ResponseEntity<String>> count(@PathVariable String guest) {
+    return group.query(guest, ReadMode.anyMember()).thenApply(BootService::response);
+  }
+
+  /** 503: it has had no effect, and may be asked again. 504: nobody knows. */
+  private static ResponseEntity<String> response(Outcome<Long> outcome) {
+    if (outcome instanceof Outcome.Committed<Long> done) {
+      return ResponseEntity.ok(done.reply() + "\n");
+    }
+    int status = outcome instanceof Outcome.NotCommitted ? 503 : 504;
+    return ResponseEntity.status(status).body(outcome + "\n");
+  }
+
+  public static void main(String[] args) {
+    SpringApplication.run(BootService.class, args);
+  }
+}

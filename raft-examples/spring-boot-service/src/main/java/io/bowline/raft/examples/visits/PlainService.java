@@ -1,0 +1,113 @@
+package io.bowline.raft.examples.visits;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/**
+ * {@link BootService} without Spring, and without its pages of health and metrics: {@code NUMBER
+ * HTTP_PORT [bootstrap]}. Both can be members of one group.
+ */
+final class PlainService implements AutoCloseable {
+  private static final GroupId GROUP = GroupId.of("main");
+
+  private final GrpcClientTransport transport = GrpcClientTransport.create();
+  private final ExecutorService threads = Executors.newFixedThreadPool(32);
+  private final RaftHost host;
+  private final RaftClient<String, Long> client;
+  private final HttpServer http;
+
+  PlainService(Membership members, Member self, Path directory, int port, boolean bootstrap)
+      throws RaftException, IOException {
+    host =
+        RaftHost.builder()
+            .cluster(ClusterId.of("visits"))
+            .node(self.id())
+            .transport(GrpcTransport.builder().listen(self.address()).build())
+            .open();
+    GroupBuilder<String, Long> group = host.group(GROUP, new Visits());
+    group.commands(Codec.utf8()).replies(Codec.int64()).directory(directory);
+    var unused = bootstrap ? group.bootstrap(members) : group.resume(members);
+    client =
+        RaftClient.builder()
+            .group(GROUP)
+            .commands(Codec.utf8())
+            .replies(Codec.int64())
+            .addresses(members.members().stream().map(Member::address).toList())
+            .readFrom(self.address())
+            .transport(transport)
+            .open();
+    http = HttpServer.create(new InetSocketAddress(port), 0);
+    http.createContext("/visits/", this::answer);
+    http.setExecutor(threads);
+    http.start();
+  }
+
+  private void answer(HttpExchange exchange) throws IOException {
+    String guest = exchange.getRequestURI().getPath().substring("/visits/".length());
+    boolean writes = exchange.getRequestMethod().equals("POST");
+    Outcome<Long> outcome =
+        (writes ? client.submit(guest) : client.query(guest, ReadMode.anyMember())).join();
+    if (outcome instanceof Outcome.Committed<Long> done) {
+      respond(exchange, 200, done.reply());
+    } else {
+      respond(exchange, outcome instanceof Outcome.NotCommitted ? 503 : 504, outcome);
+    }
+  }
+
+  private static void respond(HttpExchange exchange, int status, Object text) throws IOException {
+    try (exchange) {
+      byte[] body = (text + "\n").getBytes(UTF_8);
+      exchange.sendResponseHeaders(status, body.length);
+      exchange.getResponseBody().write(body);
+    }
+  }
+
+  /** Requests under way get a second; then a leader hands over. */
+  @Override
+  public void close() {
+    http.stop(1);
+    threads.shutdown();
+    client.close();
+    transport.close();
+    host.close();
+  }
+
+  public static void main(String[] args) throws RaftException, IOException {
+    Member[] all = new Member[3];
+    for (int i = 1; i <= all.length; i++) {
+      all[i - 1] = Member.voter(NodeId.of("n" + i), "127.0.0.1:730" + i);
+    }
+    Member self = all[Integer.parseInt(args[0]) - 1];
+    Path directory = Path.of("target", "visits", self.id().value());
+    PlainService service =
+        new PlainService(
+            Membership.of(all),
+            self,
+            directory,
+            Integer.parseInt(args[1]),
+            List.of(args).contains("bootstrap"));
+    Runtime.getRuntime().addShutdownHook(new Thread(service::close));
+  }
+}

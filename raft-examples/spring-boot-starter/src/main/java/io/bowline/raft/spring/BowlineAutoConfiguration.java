@@ -1,0 +1,106 @@
+package io.bowline.raft.spring;
+
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftListener;
+import io.bowline.raft.RaftMetrics;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import java.util.List;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+
+/**
+ * Opens a host, a node and a client for the service's {@link Replicated}; a host or a client of its
+ * own takes the place of ours. Spring closes them behind the web server's graceful shutdown, the
+ * client first: requests under way are answered, and then a leader hands over.
+ */
+@AutoConfiguration
+@ConditionalOnBean(Replicated.class)
+@EnableConfigurationProperties(BowlineProperties.class)
+@Import({Boot3Health.class, Boot4Health.class, Meters.class})
+public final class BowlineAutoConfiguration {
+  BowlineAutoConfiguration() {}
+
+  @Bean
+  GroupHealth bowlineGroupHealth() {
+    return new GroupHealth();
+  }
+
+  @Bean
+  @ConditionalOnMissingBean
+  RaftHost raftHost(BowlineProperties properties, ObjectProvider<RaftMetrics> metrics)
+      throws RaftException {
+    String listen = properties.listen().isEmpty() ? properties.address() : properties.listen();
+    RaftHost.Builder host =
+        RaftHost.builder()
+            .cluster(ClusterId.of(properties.cluster()))
+            .node(NodeId.of(properties.node()))
+            .transport(
+                GrpcTransport.builder().listen(listen).advertise(properties.address()).build());
+    metrics.ifAvailable(host::metrics);
+    return host.open();
+  }
+
+  @Bean
+  <C, R> RaftNode<C, R> raftNode(
+      BowlineProperties properties,
+      RaftHost host,
+      Replicated<C, R> service,
+      GroupHealth health,
+      ObjectProvider<RaftListener> listeners,
+      ObjectProvider<GroupCustomizer> customizers)
+      throws RaftException {
+    GroupBuilder<C, R> group =
+        host.group(GroupId.of(properties.group()), service.machine())
+            .commands(service.commands())
+            .replies(service.replies())
+            .directory(properties.path())
+            .config(properties.config());
+    customizers.orderedStream().forEach(customizer -> customizer.customize(group));
+    group.listener(health.before(listeners.orderedStream().toList()));
+    return switch (properties.start()) {
+      case BOOTSTRAP -> group.bootstrap(properties.membership());
+      case RESUME -> group.resume(properties.membership());
+      case BOOTSTRAP_OR_RESUME -> group.bootstrapOrResume(properties.membership());
+      case JOIN -> group.join();
+    };
+  }
+
+  @Bean
+  @ConditionalOnMissingBean
+  ClientTransport raftClientTransport() {
+    return GrpcClientTransport.create();
+  }
+
+  /** One for the process: it finds the leader, and reads from this node what any member serves. */
+  @Bean
+  @ConditionalOnMissingBean
+  <C, R> RaftClient<C, R> raftClient(
+      BowlineProperties properties,
+      Replicated<C, R> service,
+      ClientTransport transport,
+      RaftNode<C, R> node) {
+    return RaftClient.builder()
+        .group(node.group())
+        .commands(service.commands())
+        .replies(service.replies())
+        .addresses(List.copyOf(properties.members().values()))
+        .readFrom(properties.address())
+        .transport(transport)
+        .timeout(properties.timeout())
+        .open();
+  }
+}

@@ -1,0 +1,100 @@
+package io.bowline.raft.spring;
+
+import io.bowline.raft.RaftListener;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers what the node has said of itself, so that a probe waits for nothing, and passes each
+ * event on to the service's own listeners.
+ */
+final class GroupHealth {
+  private record Leader(String id, long term) {}
+
+  private volatile boolean serving;
+  private volatile Leader leader = new Leader("none", 0);
+  private volatile @Nullable String ended;
+
+  boolean isServing() {
+    return serving;
+  }
+
+  Map<String, Object> details() {
+    Leader known = leader;
+    String why = ended;
+    Map<String, Object> details = new LinkedHashMap<>();
+    details.put("leader", known.id());
+    details.put("term", known.term());
+    if (why != null) {
+      details.put("ended", why);
+    }
+    return details;
+  }
+
+  /** For the node. */
+  RaftListener before(List<RaftListener> others) {
+    return new Relay(others);
+  }
+
+  private final class Relay implements RaftListener {
+    private final List<RaftListener> others;
+
+    Relay(List<RaftListener> others) {
+      this.others = others;
+    }
+
+    @Override
+    public void healthChanged(boolean now) {
+      serving = now;
+      others.forEach(other -> other.healthChanged(now));
+    }
+
+    @Override
+    public void leaderChanged(Optional<NodeId> next, long term) {
+      leader = new Leader(next.map(NodeId::value).orElse("none"), term);
+      others.forEach(other -> other.leaderChanged(next, term));
+    }
+
+    @Override
+    public void halted(String reason) {
+      ended = "halted: " + reason;
+      others.forEach(other -> other.halted(reason));
+    }
+
+    @Override
+    public void removed(long index) {
+      ended = "removed at index " + index;
+      others.forEach(other -> other.removed(index));
+    }
+
+    @Override
+    public void leadershipGained(long term) {
+      others.forEach(other -> other.leadershipGained(term));
+    }
+
+    @Override
+    public void leadershipLost(long term) {
+      others.forEach(other -> other.leadershipLost(term));
+    }
+
+    @Override
+    public void membershipChanged(Membership membership) {
+      others.forEach(other -> other.membershipChanged(membership));
+    }
+
+    @Override
+    public void snapshotTaken(long index, long bytes) {
+      others.forEach(other -> other.snapshotTaken(index, bytes));
+    }
+
+    @Override
+    public void stateRestored(long index) {
+      others.forEach(other -> other.stateRestored(index));
+    }
+  }
+}

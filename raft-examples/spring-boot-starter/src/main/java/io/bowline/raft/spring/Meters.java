@@ -1,0 +1,22 @@
+package io.bowline.raft.spring;
+
+import io.bowline.raft.RaftMetrics;
+import io.bowline.raft.micrometer.MicrometerMetrics;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Metrics;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** The node's figures go to the service's registry, or else to Micrometer's global one. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnClass(MeterRegistry.class)
+class Meters {
+  @Bean
+  @ConditionalOnMissingBean
+  RaftMetrics raftMetrics(ObjectProvider<MeterRegistry> registry) {
+    return new MicrometerMetrics(registry.getIfAvailable(() -> Metrics.globalRegistry));
+  }
+}

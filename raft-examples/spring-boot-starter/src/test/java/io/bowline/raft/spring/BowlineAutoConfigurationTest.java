@@ -1,0 +1,162 @@
+package io.bowline.raft.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftListener;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.StateMachine;
+import io.bowline.raft.model.Codec;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.actuate.health.Status;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+
+/** One node in a context of the oldest Boot; the example service has three, and the newest. */
+class BowlineAutoConfigurationTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  @TempDir Path directory = Path.of("");
+
+  @EnableAutoConfiguration
+  static class Bare {}
+
+  /** Divides by what it is told. */
+  static final class Divider implements StateMachine<Long, Long>, RaftListener {
+    final AtomicLong ledIn = new AtomicLong();
+
+    @Override
+    public void apply(CommittedBatch<Long, Long> batch) {
+      while (batch.next()) {
+        batch.reply(query(batch.command()));
+      }
+    }
+
+    @Override
+    public Long query(Long divisor) {
+      return 60 / divisor;
+    }
+
+    @Override
+    public void leadershipGained(long term) {
+      ledIn.set(term);
+    }
+  }
+
+  @EnableAutoConfiguration
+  static class Service {
+    @Bean
+    Divider divider() {
+      return new Divider();
+    }
+
+    @Bean
+    Replicated<Long, Long> replicated(Divider divider) {
+      return new Replicated<>(divider, Codec.int64(), Codec.int64());
+    }
+
+    @Bean
+    GroupCustomizer level() {
+      return group -> group.applicationLevel(3);
+    }
+  }
+
+  private static ConfigurableApplicationContext run(Class<?> service, String... properties) {
+    return new SpringApplicationBuilder(service)
+        .properties("spring.main.banner-mode=off")
+        .properties(properties)
+        .run();
+  }
+
+  private ConfigurableApplicationContext node(String start) throws IOException {
+    int port;
+    try (ServerSocket free = new ServerSocket(0)) {
+      port = free.getLocalPort();
+    }
+    return run(
+        Service.class,
+        "bowline.cluster=test",
+        "bowline.node=n1",
+        "bowline.members.n1=127.0.0.1:" + port,
+        "bowline.directory=" + directory,
+        start);
+  }
+
+  @Test
+  void withoutAStateMachineNothingIsOpened() {
+    try (ConfigurableApplicationContext context = run(Bare.class)) {
+      assertThat(context.getBeansOfType(RaftHost.class)).isEmpty();
+    }
+  }
+
+  @Test
+  void allPropertiesThatAreMissingAreSaidAtOnce() {
+    assertThatThrownBy(() -> run(Service.class, "bowline.node=n4", "bowline.members.n1=a:1"))
+        .rootCause()
+        .hasMessageContainingAll(
+            "bowline.cluster is not set",
+            "bowline.directory is not set",
+            "bowline.node='n4' is none of bowline.members={n1=a:1}");
+  }
+
+  @Test
+  void anEmptyDirectoryFoundsNothingUnlessItIsToldTo() {
+    assertThatThrownBy(() -> node("bowline.group=main")).hasStackTraceContaining("bootstrap");
+  }
+
+  @Test
+  void healthFollowsTheNodeAndTheBeansOfTheServiceAreHeard() throws IOException {
+    try (ConfigurableApplicationContext context = node("bowline.start=bootstrap")) {
+      HealthIndicator indicator = context.getBean(HealthIndicator.class);
+      @SuppressWarnings("unchecked")
+      RaftNode<Long, Long> node = context.getBean(RaftNode.class);
+      await().atMost(PATIENCE).until(() -> indicator.health().getStatus().equals(Status.UP));
+      await().atMost(PATIENCE).until(() -> context.getBean(Divider.class).ledIn.get() == 1);
+      await().atMost(PATIENCE).until(() -> node.applicationLevel() == 3);
+
+      node.propose(0L).join();
+
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () -> {
+                assertThat(indicator.health().getStatus()).isEqualTo(Status.DOWN);
+                assertThat(String.valueOf(indicator.health().getDetails().get("ended")))
+                    .contains("halted", "by zero");
+              });
+    }
+  }
+
+  @Test
+  void eachPropertyIsDescribedForEditorsAndOnItsPage() throws IOException {
+    String metadata =
+        Files.readString(Path.of("target/classes/META-INF/spring-configuration-metadata.json"));
+    String page = Files.readString(Path.of("../../docs/spring-boot.md"));
+    List<String> names =
+        Arrays.stream(BowlineProperties.class.getRecordComponents())
+            .map(
+                part ->
+                    "bowline."
+                        + part.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT))
+            .toList();
+
+    assertThat(metadata).contains(names).contains("Deadline of each call");
+    assertThat(page).contains(names);
+  }
+}
