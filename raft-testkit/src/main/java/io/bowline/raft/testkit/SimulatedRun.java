@@ -290,6 +290,7 @@ public final class SimulatedRun {
     }
     List<Integer> voters =
         Majorities.incoming(members).stream()
+            .filter(cluster.protocol().foundings()::isThere) // its machine may be a learner by now
             .map(voter -> cluster.slot(voter.id()))
             .filter(core()::contains)
             .toList();
