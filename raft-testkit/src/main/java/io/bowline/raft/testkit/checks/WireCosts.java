@@ -43,6 +43,9 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     /** When it has last asked whether its window has arrived. */
     private long doubtedAt = NEVER;
 
+    /** When an answer was last misheard: the wire shows a move that the leader has not seen. */
+    private long misheardAt = NEVER;
+
     /** The transport has not taken its last message: the next one is a probe. */
     private boolean wasRefused;
 
@@ -237,7 +240,9 @@ public final class WireCosts implements SimulatedNetwork.Observer {
   private void doubts(int from, int to, Stream stream, Message.AppendEntries append) {
     long now = simulation.now();
     long movedAt = now - stream.movedAt <= UNHEARD_NANOS ? stream.movedBefore : stream.movedAt;
-    if (now - Math.max(movedAt, stream.doubtedAt) < heartbeats(from, PATIENCE - 1)) {
+    boolean sawTheMove = stream.misheardAt < stream.movedAt - UNHEARD_NANOS;
+    if (now - Math.max(sawTheMove ? movedAt : NEVER, stream.doubtedAt)
+        < heartbeats(from, PATIENCE - 1)) {
       throw fail("SENT_ONCE", from, to, "asks for a window that has not stalled: " + append);
     }
     stream.doubtedAt = now;
@@ -287,6 +292,7 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     Stream stream = streams[to][from];
     if (stream != null) {
       stream.returns += 2;
+      stream.misheardAt = simulation.now();
     }
   }
 
