@@ -216,8 +216,10 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     }
     long now = simulation.now();
     if (stream.window.isEmpty()) {
+      if (now - stream.movedAt > UNHEARD_NANOS) { // else the leader may not know that it is empty
+        stream.movedBefore = now;
+      }
       stream.movedAt = now;
-      stream.movedBefore = now;
     }
     EntryBatch entries = append.entries();
     stream.wasRefused = false;
