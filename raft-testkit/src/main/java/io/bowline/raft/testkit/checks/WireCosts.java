@@ -52,6 +52,9 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     /** When an answer has last matched. */
     private long matchedAt = NEVER;
 
+    /** The highest index that one has matched. */
+    private long matched = -1;
+
     /** It does not know where its peer stands. */
     private boolean probing;
 
@@ -191,13 +194,15 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     }
     stream.probing = false;
     stream.matchedAt = simulation.now();
-    while (!stream.window.isEmpty() && stream.window.element() <= reply.matchIndex()) {
-      stream.window.remove();
+    int before = stream.window.size();
+    stream.window.removeIf(last -> last <= reply.matchIndex());
+    if (stream.window.size() < before && reply.matchIndex() > stream.matched) {
       if (simulation.now() - stream.movedAt > UNHEARD_NANOS) {
         stream.movedBefore = stream.movedAt;
       }
       stream.movedAt = simulation.now();
     }
+    stream.matched = Math.max(stream.matched, reply.matchIndex());
   }
 
   private void sent(int from, int to, Message.AppendEntries append) {
