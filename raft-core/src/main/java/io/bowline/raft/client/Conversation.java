@@ -156,7 +156,7 @@ final class Conversation {
   // Answers.
 
   void answered(Link link, List<ClientReply> replies) {
-    link.silentSinceNanos = now;
+    link.heard(now);
     boolean done = false;
     boolean leads = false;
     boolean rest = false;

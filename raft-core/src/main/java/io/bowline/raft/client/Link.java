@@ -43,6 +43,9 @@ final class Link implements ClientTransport.Listener {
   /** Since when nothing was heard although something was asked; or when it began to connect. */
   long silentSinceNanos;
 
+  /** A request was given up here, and nothing was heard since: the next one ends no silence. */
+  boolean owesAnAnswer;
+
   /** When a link that is left is closed, whatever it still owes. */
   long lingerUntilNanos;
 
@@ -80,6 +83,18 @@ final class Link implements ClientTransport.Listener {
     leaderRequest = 0;
     hasLed = false;
     follows = false;
+  }
+
+  /** Something is about to be asked: the silence begins, unless it has begun. */
+  void asks(long nowNanos) {
+    if (inFlight.isEmpty() && !owesAnAnswer) {
+      silentSinceNanos = nowNanos;
+    }
+  }
+
+  void heard(long nowNanos) {
+    silentSinceNanos = nowNanos;
+    owesAnAnswer = false;
   }
 
   /** Not open yet, or something asked is not answered. */

@@ -101,9 +101,7 @@ final class SendQueue {
 
   /** Asks which founding the group is of there; alone, and again only on the same link. */
   void greet(Link link, Call greeting, @Nullable FoundingId pinned) {
-    if (link.inFlight.isEmpty()) {
-      link.silentSinceNanos = now;
-    }
+    link.asks(now);
     greeting.link = link;
     greeting.linkId = link.inFlight.add(greeting);
     greeting.sentNanos = now;
@@ -153,9 +151,7 @@ final class SendQueue {
   }
 
   private void sendBatch(Link link) {
-    if (link.inFlight.isEmpty()) {
-      link.silentSinceNanos = now;
-    }
+    link.asks(now);
     List<ClientRequest> batch = new ArrayList<>(sending.size());
     int repeated = 0;
     for (Call call : sending) {
@@ -235,6 +231,7 @@ final class SendQueue {
         oldest = inFlight.get(inFlight.lowest())) {
       long id = inFlight.lowest();
       inFlight.remove(id);
+      link.owesAnAnswer = true;
       repeat(oldest, link, id);
     }
     repeatFirst();

@@ -224,6 +224,23 @@ class RaftClientLeaderTest extends ClientUnderTest {
     assertThat(hinted.lastBatch()).hasSize(4);
   }
 
+  /** Each call is given up before the node could be; found by the check REFUSED_TOO_LONG. */
+  @Test
+  void aSilentNodeIsLeftAlthoughNoCallWaitsForSoLong() {
+    Duration timeout = ATTEMPT.multipliedBy(3).dividedBy(4);
+    RaftClient<String, String> hasty = builder().timeout(timeout).open();
+    outcomes.add(hasty.query("x"));
+    Talk silent = nodes.last().open();
+    silent.done(silent.lastRequest(), 8, "");
+
+    for (int call = 0; call < 3; call++) {
+      outcomes.add(hasty.query("x"));
+      time.advance(timeout);
+    }
+
+    assertThat(nodes.last().address).isNotEqualTo(silent.address);
+  }
+
   @Test
   void silentNodeIsLeftAndHintsToItAreNotBelieved() {
     Talk talk = connected();
