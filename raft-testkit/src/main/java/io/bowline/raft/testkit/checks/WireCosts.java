@@ -40,6 +40,9 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     /** The same for who has not heard that last answer yet. */
     private long movedBefore;
 
+    /** The same, whatever was sent behind that answer: to the leader the window was not empty. */
+    private long movedBeforeAnswer;
+
     /** When it has last asked whether its window has arrived. */
     private long doubtedAt = NEVER;
 
@@ -199,6 +202,7 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     if (stream.window.size() < before && reply.matchIndex() > stream.matched) {
       if (simulation.now() - stream.movedAt > UNHEARD_NANOS) {
         stream.movedBefore = stream.movedAt;
+        stream.movedBeforeAnswer = stream.movedAt;
       }
       stream.movedAt = simulation.now();
     }
@@ -221,10 +225,8 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     }
     long now = simulation.now();
     if (stream.window.isEmpty()) {
-      if (now - stream.movedAt > UNHEARD_NANOS) { // else the leader may not know that it is empty
-        stream.movedBefore = now;
-      }
       stream.movedAt = now;
+      stream.movedBefore = now;
     }
     EntryBatch entries = append.entries();
     stream.wasRefused = false;
@@ -246,7 +248,9 @@ public final class WireCosts implements SimulatedNetwork.Observer {
 
   private void doubts(int from, int to, Stream stream, Message.AppendEntries append) {
     long now = simulation.now();
-    long movedAt = now - stream.movedAt <= UNHEARD_NANOS ? stream.movedBefore : stream.movedAt;
+    long before =
+        now - stream.matchedAt <= UNHEARD_NANOS ? stream.movedBeforeAnswer : stream.movedBefore;
+    long movedAt = now - stream.movedAt <= UNHEARD_NANOS ? before : stream.movedAt;
     boolean sawTheMove = stream.misheardAt < stream.movedAt - UNHEARD_NANOS;
     if (now - Math.max(sawTheMove ? movedAt : NEVER, stream.doubtedAt)
         < heartbeats(from, PATIENCE - 1)) {
