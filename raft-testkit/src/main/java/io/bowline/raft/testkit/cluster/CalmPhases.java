@@ -81,9 +81,13 @@ public final class CalmPhases {
     return group;
   }
 
-  /** That node says that it leads no more. */
+  /** That node says that it leads no more; one with a spoilt disk may halt at any time. */
   void leadershipLost(int slot, long term) {
     group.leadershipLost(slot, term);
+    if (calm && cluster.protocol().isSpoilt(slot)) {
+      hinderedAt = simulation.now();
+      unsettle();
+    }
   }
 
   public void observe(CalmListener listener) {
@@ -163,9 +167,13 @@ public final class CalmPhases {
    * has settled.
    */
   void settleAnew() {
+    simulation.marks().hitIf(calm, HandOverMark.YIELDED_IN_CALM);
+    unsettle();
+  }
+
+  private void unsettle() {
     if (calm) {
       calm = false;
-      simulation.marks().hit(HandOverMark.YIELDED_IN_CALM);
       listeners.forEach(listener -> listener.calmEnds(simulation.now()));
       int mine = ++phase;
       simulation.world(simulation.now() + LOOK_NANOS, -1, "settled?", () -> look(mine));
