@@ -214,7 +214,8 @@ final class CalmCalls implements CalmListener, CallsInCalm {
 
   private void requireSoon(Asked asked, String what) {
     boolean rests = asked.hadToRest() || hasNoSession(asked) || isImpatient(asked);
-    if (asked.took > asked.worst() && !rests) {
+    boolean hasLeft = asked.kind == Kind.READ_NEARBY && nearby.asksAnOutsider(asked.slot);
+    if (asked.took > asked.worst() && !rests && !hasLeft) {
       throw simulation.failure(
           "CALM_IN_TIME",
           asked
