@@ -76,7 +76,9 @@ final class CallsInTrouble {
     boolean isWrong =
         !isSame
             || cluster.network().rates().loss > MOST_LOSS
-            || cluster.node(leads).foreign().misbehaves();
+            || cluster.node(leads).foreign().misbehaves()
+            // it repeats no round that was lost, and serves others by its lease
+            || cluster.node(leads).clock().standsUntil() > simulation.now();
     for (int slot = 0; slot < callers; slot++) {
       if (isWrong || isHindered(slot)) {
         refusals.explained(slot);
