@@ -18,6 +18,9 @@ public final class DamageBudget {
   private final ProtocolChecks protocol;
   private final boolean[] bad;
 
+  /** Whose snapshots were all damaged at some time. */
+  private final boolean[] stateless;
+
   /** What operators have asked for and may still get. */
   private Supplier<List<Membership>> planned = List::of;
 
@@ -25,6 +28,7 @@ public final class DamageBudget {
     this.simulation = simulation;
     this.protocol = protocol;
     this.bad = new boolean[nodes];
+    this.stateless = new boolean[nodes];
   }
 
   /** Says from now on which memberships may come, beside those that are written. */
@@ -39,6 +43,20 @@ public final class DamageBudget {
   /** The machine has a new disk, on which nobody has ever counted. */
   public void renewed(int slot) {
     bad[slot] = false;
+  }
+
+  /**
+   * No snapshot of that node is whole: until a leader has brought one, it cannot be elected
+   * (durability P6).
+   */
+  public void lostState(int slot) {
+    stateless[slot] = true;
+    protocol.node(slot).hints().applied(0);
+  }
+
+  private boolean lacksState(Member member) {
+    int slot = Names.slot(member.id());
+    return stateless[slot] && protocol.node(slot).hints().applied() == 0;
   }
 
   boolean isSpoilt(int slot) {
@@ -67,7 +85,8 @@ public final class DamageBudget {
         || !protocol.foundings().isComplete()) {
       return false;
     }
-    Predicate<Member> stays = member -> !isOn(slot, member) && !isLost(member);
+    Predicate<Member> stays =
+        member -> !isOn(slot, member) && !isLost(member) && !lacksState(member);
     TermRuns committed = protocol.committed();
     Predicate<Member> holds = stays.and(member -> holds(member, committed, committed.last()));
     return possible().stream()

@@ -198,6 +198,9 @@ sealed interface SnapshotFault extends Fault {
         damage(disk, DIRECTORY.resolve(name), random);
       }
       disk.counts().rotten++;
+      if (isLost) {
+        cluster.protocol().budget().lostState(slot);
+      }
       cluster.simulation().marks().hit(SnapshotMark.SNAPSHOT_ROTTEN);
       return () -> cluster.restart(slot);
     }
