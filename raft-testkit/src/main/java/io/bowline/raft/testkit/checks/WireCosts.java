@@ -251,7 +251,10 @@ public final class WireCosts implements SimulatedNetwork.Observer {
     long before =
         now - stream.matchedAt <= UNHEARD_NANOS ? stream.movedBeforeAnswer : stream.movedBefore;
     long movedAt = now - stream.movedAt <= UNHEARD_NANOS ? before : stream.movedAt;
-    boolean sawTheMove = stream.misheardAt < stream.movedAt - UNHEARD_NANOS;
+    // Until it hears a later answer, the leader's window holds what a misheard one has matched.
+    long answeredAt = Math.min(stream.movedAt, stream.matchedAt);
+    boolean sawTheMove =
+        stream.misheardAt == NEVER || stream.misheardAt < answeredAt - UNHEARD_NANOS;
     if (now - Math.max(sawTheMove ? movedAt : NEVER, stream.doubtedAt)
         < heartbeats(from, PATIENCE - 1)) {
       throw fail("SENT_ONCE", from, to, "asks for a window that has not stalled: " + append);
