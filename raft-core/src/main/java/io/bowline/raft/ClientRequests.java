@@ -13,6 +13,7 @@ import io.bowline.raft.runtime.NodeEvents.LeaderView;
 import io.bowline.raft.runtime.Proposal;
 import io.bowline.raft.runtime.Query;
 import io.bowline.raft.runtime.ReplyBuffer;
+import io.bowline.raft.runtime.Traces;
 import io.bowline.raft.transport.Greetings;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +31,7 @@ final class ClientRequests<C, R> {
   private final RaftConfig config;
   private final long nowNanos;
   private final ReplyBuffer replies;
+  private final Traces traces;
 
   ClientRequests(
       RaftNode<C, R> node,
@@ -42,6 +44,7 @@ final class ClientRequests<C, R> {
     this.config = config;
     this.nowNanos = nowNanos;
     this.replies = replies;
+    this.traces = node.runtime().traces();
   }
 
   /** Executes what comes on a connection whose client knows which founding it talks to. */
@@ -92,8 +95,10 @@ final class ClientRequests<C, R> {
         if (invalid != null) {
           refuse(command.id(), invalid);
         } else {
-          proposals.add(
-              proposal(command, EntryType.SESSION_COMMAND, command.session(), command.command()));
+          RemoteProposal proposal =
+              proposal(command, EntryType.SESSION_COMMAND, command.session(), command.command());
+          traces.arrived(proposal, command.trace());
+          proposals.add(proposal);
         }
       } else if (request instanceof ClientRequest.Query query) {
         queries.add(new RemoteQuery(query.id(), query.query(), query.mode(), deadline(request)));
@@ -146,6 +151,7 @@ final class ClientRequests<C, R> {
   }
 
   private void refuse(long id, Refusal refusal) {
+    node.runtime().refusals().count(refusal);
     LeaderView view = node.runtime().view();
     replies.add(new ClientReply.Refused(id, refusal, view.leader(), view.leaderAddress()));
   }
@@ -166,16 +172,19 @@ final class ClientRequests<C, R> {
 
     @Override
     protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
+      traces.ended(this, null);
       replies.add(new ClientReply.Done(id, index, encoded == null ? Payload.EMPTY : encoded));
     }
 
     @Override
     protected void refused(Refusal refusal) {
+      traces.ended(this, refusal);
       refuse(id, refusal);
     }
 
     @Override
     protected void unknown(String reason) {
+      traces.ended(this, reason);
       replies.add(new ClientReply.Unknown(id, reason));
     }
   }

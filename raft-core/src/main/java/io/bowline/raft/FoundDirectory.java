@@ -86,7 +86,7 @@ record FoundDirectory(String place, GroupId group, NodeId self, @Nullable Identi
             : "found nothing: made directory "
                 + opened.incarnation()
                 + (opened.past().joined() ? ", which waits to be added" : " for a new group");
-    LOG.info(call + " in " + place + " " + done, "group", group, "node", self);
+    LOG.about(self, group).info(call + " in " + place + " " + done);
   }
 
   private static String life(Identity found) {

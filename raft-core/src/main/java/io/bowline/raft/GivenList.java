@@ -14,7 +14,6 @@ import java.util.List;
  * else to dial and changes nothing: a start script is older than the group's last change.
  */
 record GivenList(GroupId group, NodeId self, Membership list) {
-  private static final GuardedLog LOG = GuardedLog.of(GroupBuilder.class); // its caller gave it
 
   /** A founding that has begun with one list does not go on with another (identity 9). */
   void requireSameWhileFounding(Identity stored) throws RaftException {
@@ -40,21 +39,24 @@ record GivenList(GroupId group, NodeId self, Membership list) {
   /**
    * Says in the log where it differs from the membership in force.
    *
+   * @param log of the node
    * @param founded if not, that is only what the directory was made with
    */
-  void sayDifferences(Membership inForce, boolean founded) {
-    warnIfElsewhere(inForce);
+  void sayDifferences(Membership inForce, boolean founded, GuardedLog log) {
+    warnIfElsewhere(inForce, log);
     List<String> differences = founded ? differences(inForce) : List.of();
     if (!differences.isEmpty()) {
-      LOG.warn(
+      log.warn(
           null,
           "the list that "
               + self
               + " is opened with is not its stored membership: "
               + String.join("; ", differences)
               + ". It only tells where else to dial; RaftAdmin changes the membership",
-          "group",
-          group);
+          "given",
+          list.describe(),
+          "inForce",
+          inForce.describe());
     }
   }
 
@@ -80,20 +82,18 @@ record GivenList(GroupId group, NodeId self, Membership list) {
    * Others dial where the stored membership says, unless they are given this list too: a node that
    * is elsewhere reaches them, and gets no entries.
    */
-  private void warnIfElsewhere(Membership inForce) {
+  private void warnIfElsewhere(Membership inForce, GuardedLog log) {
     Member there = inForce.member(self);
     Member here = list.member(self);
     if (there != null && here != null && !there.address().equals(here.address())) {
-      LOG.warn(
+      log.warn(
           null,
           self
               + " is opened as "
               + here.address()
               + ", its stored address is "
               + there.address()
-              + ": others look for it there, until it is moved or they are opened with this list too",
-          "group",
-          group);
+              + ": others look for it there, until it is moved or they are opened with this list too");
     }
   }
 }

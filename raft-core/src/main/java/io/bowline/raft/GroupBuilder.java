@@ -3,6 +3,7 @@ package io.bowline.raft;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Problems;
@@ -16,6 +17,7 @@ import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -191,7 +193,7 @@ public final class GroupBuilder<C, R> {
   }
 
   private RaftNode<C, R> resumeWith(@Nullable Membership hints) throws RaftException {
-    check(null);
+    check(hints == null ? List.of() : InitialList.addressProblems(hints), null);
     host.requireOpen();
     FoundDirectory found = find();
     found.requireOneToResume();
@@ -229,7 +231,7 @@ public final class GroupBuilder<C, R> {
    * @throws RaftException if {@link #bootstrap} has made the directory, or as {@link #resume}
    */
   public RaftNode<C, R> join() throws RaftException {
-    check(null);
+    check(List.of(), null);
     host.requireOpen();
     FoundDirectory found = find();
     found.requireNoFounderToJoin();
@@ -253,7 +255,12 @@ public final class GroupBuilder<C, R> {
     return place -> place.resume(host.cluster(), group, host.node(), random("epoch"));
   }
 
-  private void check(@Nullable Membership initial) {
+  private void check(Membership initial) {
+    Objects.requireNonNull(initial, "initial=null: give the list of all initial members");
+    check(InitialList.problems(initial, host.node()), initial.settings());
+  }
+
+  private void check(List<String> ofList, @Nullable GroupSettings settings) {
     Problems problems = new Problems("group '" + group + "'");
     problems.given("group", group, "name the group");
     problems.given("stateMachine", stateMachine, "give what is to be replicated");
@@ -270,11 +277,9 @@ public final class GroupBuilder<C, R> {
         "maxBatchBytes=%d does not fit the host's maxMessageBytes=%d",
         config.maxBatchBytes(),
         host.maxMessageBytes());
-    if (initial != null) {
-      for (String problem : InitialList.problems(initial, host.node())) {
-        problems.unless(false, "%s", problem);
-      }
-      initial.settings().check(problems);
+    ofList.forEach(problem -> problems.unless(false, "%s", problem));
+    if (settings != null) {
+      settings.check(problems);
     }
     problems.unless(
         group == null || !host.groups.containsKey(group),
@@ -330,7 +335,7 @@ public final class GroupBuilder<C, R> {
     RaftNode<C, R> node = null;
     try {
       found.say(call, opened.identity());
-      Restorable.require(group, stateMachine, opened);
+      Restorable.require(host.node(), group, stateMachine, opened);
       GivenList list = given == null ? null : new GivenList(group, host.node(), given);
       if (list != null && listensFirst) {
         list.requireSameWhileFounding(opened.identity());
@@ -343,7 +348,10 @@ public final class GroupBuilder<C, R> {
       }
       node.runtime().start();
       if (list != null) {
-        list.sayDifferences(node.runtime().membership(), node.runtime().foundingId() != null);
+        list.sayDifferences(
+            node.runtime().membership(),
+            node.runtime().foundingId() != null,
+            world.log(GroupBuilder.class));
       }
       return node;
     } catch (RuntimeException | Error e) { // nothing that was opened is left behind
@@ -376,6 +384,7 @@ public final class GroupBuilder<C, R> {
             adapter,
             events,
             host.metricsOf(group, world.foreign()),
+            host.tracer(),
             given,
             listensFirst,
             applicationLevel);

@@ -12,6 +12,7 @@ import io.bowline.raft.runtime.ReplyBuffer;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.TransportHandler;
+import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +34,7 @@ final class HostHandler implements TransportHandler {
   public void opened(GroupLink link) {
     NodeRuntime runtime = runtime(link.group());
     if (runtime != null) {
-      runtime.opened(link);
+      runtime.handshakes().opened(link);
     }
   }
 
@@ -41,7 +42,7 @@ final class HostHandler implements TransportHandler {
   public void said(GroupLink link, GroupWord word) {
     NodeRuntime runtime = runtime(link.group());
     if (runtime != null) {
-      runtime.said(link, word);
+      runtime.handshakes().said(link, word);
     }
   }
 
@@ -49,7 +50,7 @@ final class HostHandler implements TransportHandler {
   public void refused(GroupLink link, String reason) {
     NodeRuntime runtime = runtime(link.group());
     if (runtime != null) {
-      runtime.refused(link, reason);
+      runtime.handshakes().refused(link, reason);
     }
   }
 
@@ -57,7 +58,7 @@ final class HostHandler implements TransportHandler {
   public void closed(GroupLink link) {
     NodeRuntime runtime = runtime(link.group());
     if (runtime != null) {
-      runtime.closed(link);
+      runtime.handshakes().closed(link);
     }
   }
 

@@ -14,8 +14,7 @@ final class InitialList {
 
   /** Everything that is wrong with it for that node; empty if nothing is. */
   static List<String> problems(Membership list, NodeId self) {
-    List<String> problems = new ArrayList<>();
-    Map<String, NodeId> addresses = new LinkedHashMap<>();
+    List<String> problems = addressProblems(list);
     for (Member member : list.members()) {
       if (member.role() != Member.Role.VOTER) {
         problems.add(
@@ -31,12 +30,30 @@ final class InitialList {
                 + member.id()
                 + "' has an incarnation: the founding names it, leave it out of the list");
       }
+    }
+
+    if (list.member(self) == null) {
+      problems.add(
+          "the list "
+              + list.members().stream().map(Member::id).toList()
+              + " does not name this node, '"
+              + self
+              + "': give every initial member the same list, itself included");
+    }
+    return List.copyOf(problems);
+  }
+
+  /** Of any list that an embedder gives. */
+  static List<String> addressProblems(Membership list) {
+    List<String> problems = new ArrayList<>();
+    Map<String, NodeId> addresses = new LinkedHashMap<>();
+    for (Member member : list.members()) {
       String problem = Address.problem(member.address());
       if (problem != null) {
         problems.add("address '" + member.address() + "' of '" + member.id() + "' " + problem);
       }
       NodeId other = addresses.putIfAbsent(member.address(), member.id());
-      if (other != null) {
+      if (other != null && !other.equals(member.id())) {
         problems.add(
             "members '"
                 + other
@@ -47,14 +64,6 @@ final class InitialList {
                 + "': give each node its own");
       }
     }
-    if (list.member(self) == null) {
-      problems.add(
-          "the list "
-              + list.members().stream().map(Member::id).toList()
-              + " does not name this node, '"
-              + self
-              + "': give every initial member the same list, itself included");
-    }
-    return List.copyOf(problems);
+    return problems;
   }
 }

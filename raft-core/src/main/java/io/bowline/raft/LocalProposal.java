@@ -31,6 +31,7 @@ final class LocalProposal<R> extends Proposal {
   @Override
   @SuppressWarnings("unchecked") // CommittedBatch.reply takes nothing but an R
   protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
+    node.runtime().traces().ended(this, null);
     if (reply != null) {
       outcome.complete(new Outcome.Committed<>(node.founding(), index, (R) reply));
       return;
@@ -42,7 +43,9 @@ final class LocalProposal<R> extends Proposal {
     try {
       decoded = node.adapter().decodeReply(encoded);
     } catch (Throwable e) { // the command has had its effect; its reply is lost
-      unknown("it was applied at index " + index + ", but its reply does not decode: " + e);
+      outcome.complete(
+          new Outcome.Unknown<>(
+              "it was applied at index " + index + ", but its reply does not decode: " + e));
       return;
     }
     outcome.complete(new Outcome.Committed<>(node.founding(), index, decoded));
@@ -50,11 +53,13 @@ final class LocalProposal<R> extends Proposal {
 
   @Override
   protected void refused(Refusal refusal) {
-    outcome.complete(new Outcome.NotCommitted<>(refusal, node.runtime().view().leader()));
+    node.runtime().traces().ended(this, refusal);
+    outcome.complete(node.refused(refusal));
   }
 
   @Override
   protected void unknown(String reason) {
+    node.runtime().traces().ended(this, reason);
     outcome.complete(new Outcome.Unknown<>(reason));
   }
 }

@@ -36,6 +36,6 @@ final class LocalQuery<C, R> extends Query {
 
   @Override
   protected void refused(Refusal refusal) {
-    outcome.complete(new Outcome.NotCommitted<>(refusal, node.runtime().view().leader()));
+    outcome.complete(node.refused(refusal));
   }
 }

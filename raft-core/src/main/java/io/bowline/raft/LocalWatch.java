@@ -30,6 +30,6 @@ final class LocalWatch extends Watch {
 
   @Override
   protected void refused(Refusal refusal) {
-    outcome.complete(new Outcome.NotCommitted<>(refusal, node.runtime().view().leader()));
+    outcome.complete(node.refused(refusal));
   }
 }

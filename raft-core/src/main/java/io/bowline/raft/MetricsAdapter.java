@@ -21,6 +21,11 @@ record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics {
   }
 
   @Override
+  public void add(String name, String tag, String value, long delta) {
+    sink.add(name, tag, value, delta);
+  }
+
+  @Override
   public void time(String name, long nanos) {
     sink.time(name, nanos);
   }

@@ -33,7 +33,7 @@ final class OpeningProposal<C, R> extends Proposal {
 
   @Override
   protected void refused(Refusal refusal) {
-    outcome.complete(new Outcome.NotCommitted<>(refusal, node.runtime().view().leader()));
+    outcome.complete(node.refused(refusal));
   }
 
   @Override

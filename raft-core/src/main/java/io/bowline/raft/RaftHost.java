@@ -8,6 +8,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.Tracer;
 import io.bowline.raft.runtime.Foreign;
 import io.bowline.raft.runtime.NodeEnvironment;
 import io.bowline.raft.runtime.NodeMetrics;
@@ -39,6 +40,7 @@ public final class RaftHost implements AutoCloseable {
   private final Transport transport;
   private final NodeEnvironment environment;
   private final @Nullable RaftMetrics metrics;
+  private final @Nullable Tracer tracer;
   private final boolean ownsEnvironment;
   private final int maxMessageBytes;
   final Map<GroupId, RaftNode<?, ?>> groups = new ConcurrentHashMap<>();
@@ -53,16 +55,15 @@ public final class RaftHost implements AutoCloseable {
       NodeId node,
       Transport transport,
       NodeEnvironment environment,
-      boolean ownsEnvironment,
-      @Nullable RaftMetrics metrics,
-      int maxMessageBytes) {
+      Builder given) {
     this.cluster = cluster;
     this.node = node;
     this.transport = transport;
     this.environment = environment;
-    this.ownsEnvironment = ownsEnvironment;
-    this.metrics = metrics;
-    this.maxMessageBytes = maxMessageBytes;
+    this.ownsEnvironment = given.environment == null;
+    this.metrics = given.metrics;
+    this.tracer = given.tracer;
+    this.maxMessageBytes = given.maxMessageBytes;
   }
 
   /**
@@ -119,6 +120,10 @@ public final class RaftHost implements AutoCloseable {
 
   int maxMessageBytes() {
     return maxMessageBytes;
+  }
+
+  @Nullable Tracer tracer() {
+    return tracer;
   }
 
   NodeMetrics metricsOf(GroupId group, Foreign foreign) {
@@ -185,7 +190,7 @@ public final class RaftHost implements AutoCloseable {
     try {
       transport.leaving();
     } catch (RuntimeException | Error e) { // not ours: the groups are closed all the same
-      LOG.warn(e, "the transport threw: the call is lost", "node", node);
+      LOG.about(node, null).warn(e, "the transport threw: the call is lost");
     }
     List<RaftNode<?, ?>> nodes;
     synchronized (unclosed) {
@@ -223,6 +228,7 @@ public final class RaftHost implements AutoCloseable {
     private @Nullable Transport transport;
     private @Nullable NodeEnvironment environment;
     private @Nullable RaftMetrics metrics;
+    private @Nullable Tracer tracer;
     private @Nullable Executor callbackExecutor;
     private @Nullable Disk disk;
     private int maxMessageBytes = 8 << 20;
@@ -270,6 +276,17 @@ public final class RaftHost implements AutoCloseable {
      */
     public Builder metrics(RaftMetrics sink) {
       metrics = sink;
+      return this;
+    }
+
+    /**
+     * Default: none.
+     *
+     * @param traces hears the way of each command that is traced through a node of this host
+     * @return this
+     */
+    public Builder tracer(Tracer traces) {
+      tracer = traces;
       return this;
     }
 
@@ -355,7 +372,7 @@ public final class RaftHost implements AutoCloseable {
             NodeEnvironment.real(
                 self.value(), callbackExecutor, disk == null ? new FileDisk() : disk);
       }
-      RaftHost host = new RaftHost(ofCluster, self, carrier, world, owns, metrics, maxMessageBytes);
+      RaftHost host = new RaftHost(ofCluster, self, carrier, world, this);
       try {
         carrier.start(
             new LocalNode(ofCluster, self, Membership.FEATURE_LEVEL, maxMessageBytes),

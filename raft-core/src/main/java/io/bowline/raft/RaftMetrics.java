@@ -40,10 +40,22 @@ public interface RaftMetrics {
     /**
      * A counter grows.
      *
-     * @param name such as {@code bowline.elections.started.total}
+     * @param name such as {@code bowline.elections.total}
      * @param delta by how much
      */
     void add(String name, long delta);
+
+    /**
+     * One of several counters of a name grows. By default they are one.
+     *
+     * @param name such as {@code bowline.refusals.total}
+     * @param tag the same for all of that name, such as {@code reason}
+     * @param value one of a few, such as {@code not_leader}
+     * @param delta by how much
+     */
+    default void add(String name, String tag, String value, long delta) {
+      add(name, delta);
+    }
 
     /**
      * Something took time.

@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -74,30 +75,40 @@ public final class RaftNode<C, R> implements AutoCloseable {
    * again there and then calls itself, until the stack is full: let it pause first.
    *
    * @param command encoded once, and decoded once to see that replicas can, before this method
-   *     returns; may be changed afterwards
+   *     returns; may be changed afterwards. If the codec throws, it is refused as {@link
+   *     Refusal.Invalid}
    * @return completes once and never exceptionally, at the latest after {@link
    *     RaftConfig#proposalTimeout()}, on the callback executor; it counts against {@link
    *     RaftConfig#maxPendingProposals()} until what is chained to it has returned, which should
    *     not block, see {@link RaftHost.Builder#callbackExecutor}
    * @throws CommandTooLargeException if it encodes to over {@link RaftConfig#maxCommandBytes()}
-   * @throws RuntimeException what the codec throws; nothing was proposed
    */
   public CompletableFuture<Outcome<R>> propose(C command) {
-    return propose(EntryType.COMMAND, null, encode(command));
+    return encoded(command, bytes -> propose(EntryType.COMMAND, null, bytes));
   }
 
-  byte[] encode(C command) {
+  /** Goes on with a command's bytes; one that has none is refused, as by a client. */
+  CompletableFuture<Outcome<R>> encoded(
+      C command, Function<byte[], CompletableFuture<Outcome<R>>> then) {
     boolean interrupted = Thread.currentThread().isInterrupted();
     byte[] bytes;
     try {
       bytes = adapter.encodeCommand(command);
+    } catch (Exception | Error thrown) {
+      return CompletableFuture.completedFuture(refused(StateMachineAdapter.encodeThrew(thrown)));
     } finally {
       Foreign.clean(interrupted); // what the codec leaves on its caller's thread
     }
     if (bytes.length > config.maxCommandBytes()) {
       throw new CommandTooLargeException(bytes.length, config.maxCommandBytes());
     }
-    return bytes;
+    return then.apply(bytes);
+  }
+
+  /** The outcome of a call in this process that is refused. */
+  <T> Outcome<T> refused(Refusal refusal) {
+    runtime.refusals().count(refusal);
+    return new Outcome.NotCommitted<>(refusal, leader());
   }
 
   CompletableFuture<Outcome<R>> propose(
@@ -105,6 +116,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     StackRoom.require();
     Payload bytes = Payload.of(payload);
     LocalProposal<R> proposal = new LocalProposal<>(this, type, session, bytes, deadline());
+    runtime.traces().submitted(proposal, proposal.outcome());
     Refusal refusal = adapter.undecodable(bytes);
     if (refusal == null) {
       refusal = runtime.propose(List.of(proposal), false);
@@ -326,7 +338,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
   void warnUnclosed(Duration patience) {
     unclosed()
         .ifPresent(
-            why -> LOG.warn(null, "not closed after " + patience + ": " + why, "group", group));
+            why ->
+                LOG.about(host.node(), group)
+                    .warn(null, "not closed after " + patience + ": " + why));
   }
 
   static boolean await(CompletableFuture<?> done, Duration patience) {

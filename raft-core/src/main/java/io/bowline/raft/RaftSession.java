@@ -71,25 +71,38 @@ public final class RaftSession<C, R> {
    * @throws IllegalArgumentException if the number is not reserved or was forgotten
    */
   public CompletableFuture<Outcome<R>> propose(long sequence, C command) {
-    byte[] payload = node.encode(command);
-    SessionHeader header;
-    Attempts attempts;
-    synchronized (this) {
-      attempts = wanted.get(sequence);
-      if (attempts == null) {
-        throw new IllegalArgumentException(
-            "sequence=" + sequence + " is not reserved: take one from nextSequence()");
-      }
-      attempts.uncertain++;
-      header = new SessionHeader(id, key, sequence, wanted.firstKey());
+    Attempts attempts = reserved(sequence);
+    boolean[] began = {false};
+    return node.encoded(
+            command,
+            payload -> {
+              SessionHeader header = begin(sequence);
+              began[0] = true;
+              return node.propose(EntryType.SESSION_COMMAND, header, payload);
+            })
+        .thenApply(outcome -> judge(attempts, began[0], outcome));
+  }
+
+  private synchronized Attempts reserved(long sequence) {
+    Attempts attempts = wanted.get(sequence);
+    if (attempts == null) {
+      throw new IllegalArgumentException(
+          "sequence=" + sequence + " is not reserved: take one from nextSequence()");
     }
-    return node.propose(EntryType.SESSION_COMMAND, header, payload)
-        .thenApply(outcome -> judge(attempts, outcome));
+    return attempts;
+  }
+
+  private synchronized SessionHeader begin(long sequence) {
+    reserved(sequence).uncertain++;
+    return new SessionHeader(id, key, sequence, wanted.firstKey());
   }
 
   /** Only a refusal makes an attempt certain, and only if all are certain the command is. */
-  private synchronized Outcome<R> judge(Attempts attempts, Outcome<R> outcome) {
-    if (outcome instanceof Outcome.NotCommitted<R> not && --attempts.uncertain > 0) {
+  private synchronized Outcome<R> judge(Attempts attempts, boolean began, Outcome<R> outcome) {
+    if (began && outcome instanceof Outcome.NotCommitted<R>) {
+      attempts.uncertain--;
+    }
+    if (outcome instanceof Outcome.NotCommitted<R> not && attempts.uncertain > 0) {
       return new Outcome.Unknown<>(
           "another attempt may have been applied; this one was refused: " + not.refusal());
     }

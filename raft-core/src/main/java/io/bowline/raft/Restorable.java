@@ -2,6 +2,7 @@ package io.bowline.raft;
 
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 
@@ -12,7 +13,8 @@ final class Restorable {
   private Restorable() {}
 
   /** A machine that begins with nothing would go on behind entries that it has never seen. */
-  static void require(GroupId group, StateMachine<?, ?> stateMachine, RaftStorage opened)
+  static void require(
+      NodeId node, GroupId group, StateMachine<?, ?> stateMachine, RaftStorage opened)
       throws RaftException {
     if (stateMachine instanceof Snapshottable) {
       return;
@@ -31,9 +33,8 @@ final class Restorable {
               + Snapshottable.class.getName()
               + " to be restored from them");
     }
-    LOG.info(
-        "the state machine takes no snapshots (it is not Snapshottable): its log will not end",
-        "group",
-        group);
+    LOG.about(node, group)
+        .info(
+            "the state machine takes no snapshots (it is not Snapshottable): its log will not end");
   }
 }

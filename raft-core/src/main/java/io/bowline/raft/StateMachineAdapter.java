@@ -105,6 +105,12 @@ record StateMachineAdapter<C, R>(
     }
   }
 
+  /** Why a command was not proposed. */
+  static Refusal encodeThrew(Throwable thrown) {
+    requireBearable(thrown);
+    return new Refusal.Invalid("the codec threw on encode: " + thrown);
+  }
+
   /** Why a read was not answered: what a query throws is that read's affair alone. */
   static Refusal queryThrew(Throwable thrown) {
     requireBearable(thrown);

@@ -14,6 +14,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -199,7 +200,13 @@ class OpeningErrorsTest {
         group().commands(new Picky()).directory(directory.resolve("a")).bootstrap(ALONE);
     await().until(node::isLeader);
 
-    assertThatThrownBy(() -> node.propose("bad")).hasMessageContaining("no bad ones");
+    RaftSession<String, Long> session = OneNode.committed(node.openSession());
+    for (var call : List.of(node.propose("bad"), session.propose("bad"))) {
+      assertThat(OneNode.refused(call))
+          .isInstanceOf(Refusal.Invalid.class)
+          .asString()
+          .contains("no bad ones");
+    }
     Outcome<Long> outcome = node.propose("3").join();
 
     assertThat(outcome)

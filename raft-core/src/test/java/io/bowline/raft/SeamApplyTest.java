@@ -74,7 +74,7 @@ class SeamApplyTest {
   static {
     row("StateMachine.apply", End.HALTED, End.HALTED, End.HALTED, End.IN_TIME, End.COMMITTED);
     row("StateMachine.query", End.INVALID, End.INVALID, End.HALTED, End.IN_TIME, End.COMMITTED);
-    row("commands.encode", End.THROWN, End.THROWN, End.THROWN, End.CALLER_WAITS, End.COMMITTED);
+    row("commands.encode", End.INVALID, End.INVALID, End.THROWN, End.CALLER_WAITS, End.COMMITTED);
     row("commands.decode", End.INVALID, End.INVALID, End.THROWN, End.CALLER_WAITS, End.COMMITTED);
     row("replies.encode", End.UNKNOWN, End.UNKNOWN, End.HALTED, End.IN_TIME, End.COMMITTED);
     row("replies.decode", End.UNKNOWN, End.UNKNOWN, End.UNKNOWN, End.CALLER_WAITS, End.COMMITTED);

@@ -5,6 +5,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.TraceContext;
 import org.jspecify.annotations.Nullable;
 
 /** One request until it has an outcome; all but the final fields belong to the loop. */
@@ -52,6 +53,9 @@ abstract class Call implements ClientLoop.Event {
 
   /** Of a query for at least an index: how far the node was that has answered last. */
   Refusal.@Nullable NotYet notYet;
+
+  /** Of a command that is traced; set before the loop sees it. */
+  @Nullable TraceContext trace;
 
   @Nullable Outcome<Payload> outcome;
 

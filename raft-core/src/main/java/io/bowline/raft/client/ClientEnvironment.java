@@ -6,8 +6,8 @@ import java.util.random.RandomGenerator;
 /** A client's door to the world: clock, timers, random numbers, a place to run. */
 public interface ClientEnvironment extends AutoCloseable {
   /**
-   * The real world: the machine's clock, a thread for timers, two for work and more only while
-   * callbacks block those. May be shared by many clients, whose owner closes it behind them.
+   * The real world: the machine's clock, a thread for timers, two to eight for work, and up to 256
+   * while callbacks block those. May be shared by many clients, whose owner closes it behind them.
    *
    * @param name what the threads' names begin with
    * @return an environment of its own threads, all daemons and none started before it is needed

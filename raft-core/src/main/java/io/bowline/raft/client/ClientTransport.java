@@ -3,6 +3,7 @@ package io.bowline.raft.client;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The way from a client to nodes; implemented by the gRPC module and by the simulated network. Safe
@@ -17,6 +18,16 @@ public interface ClientTransport extends AutoCloseable {
    * @return the connection, not open yet
    */
   Connection connect(String address, Listener listener);
+
+  /**
+   * Judges an address that a client is opened with. By default each one is taken.
+   *
+   * @param address not blank
+   * @return why it can never be dialled, and the way out; null if it can
+   */
+  default @Nullable String problem(String address) {
+    return null;
+  }
 
   /** Closes all connections. */
   @Override

@@ -6,6 +6,8 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.SnapshotWork.Kind;
+import io.bowline.raft.model.Tracer;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -57,6 +59,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
   private final Budget budget;
   private final ClientCounters counters = new ClientCounters();
   private final ClientLoop loop;
+  private final @Nullable ClientTraces traces;
 
   RaftClient(
       Codec<C> commands,
@@ -65,7 +68,9 @@ public final class RaftClient<C, R> implements AutoCloseable {
       ClientTransport transport,
       ClientEnvironment environment,
       @Nullable Executor callbacks,
+      @Nullable Tracer tracer,
       Runnable atEnd) {
+    this.traces = tracer == null ? null : new ClientTraces(tracer, limits.group());
     this.commands = commands;
     this.replies = replies;
     this.limits = limits;
@@ -203,7 +208,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
     byte[] bytes;
     try {
       bytes = codec.encode(value);
-    } catch (RuntimeException | Error thrown) {
+    } catch (Exception | Error thrown) {
       return refused(new Refusal.Invalid(named(codec) + " threw on encode: " + told(thrown)));
     }
     if (bytes == null) {
@@ -220,6 +225,9 @@ public final class RaftClient<C, R> implements AutoCloseable {
     long deadline = environment.nanoTime() + limits.timeoutNanos();
     Question<R> question =
         new Question<>(kind, mode, Payload.of(bytes), deadline, waitedFor, replies, loop);
+    if (traces != null && kind == Call.Kind.COMMAND) {
+      question.trace = traces.submitted(question.future);
+    }
     loop.post(question);
     return question.future;
   }

@@ -6,10 +6,12 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.Tracer;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +35,7 @@ public final class RaftClientBuilder<C, R> {
   private @Nullable ClientTransport transport;
   private @Nullable ClientEnvironment environment;
   private @Nullable Executor callbacks;
+  private @Nullable Tracer tracer;
   private Duration timeout = Duration.ofSeconds(10);
   private Duration attemptTimeout = Duration.ofSeconds(1);
   private Duration backOff = Duration.ofMillis(10);
@@ -132,7 +135,8 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Clock, timers and threads; daemon threads of its own by default.
+   * Clock, timers and threads; by default a few daemon threads that all clients of the process
+   * share.
    *
    * @param value may be shared by many clients; stays open when this one is closed
    * @return this builder
@@ -152,6 +156,17 @@ public final class RaftClientBuilder<C, R> {
    */
   public RaftClientBuilder<C, R> callbackExecutor(Executor value) {
     callbacks = value;
+    return this;
+  }
+
+  /**
+   * Traces commands, together with the hosts' tracers; none by default.
+   *
+   * @param value asked at each command, on its caller's thread
+   * @return this builder
+   */
+  public RaftClientBuilder<C, R> tracer(Tracer value) {
+    tracer = value;
     return this;
   }
 
@@ -239,9 +254,8 @@ public final class RaftClientBuilder<C, R> {
   @SuppressWarnings("unchecked") // the codecs alone decide what C and R are
   public RaftClient<C, R> open() {
     check();
-    ClientEnvironment own =
-        environment == null ? ClientEnvironment.ofThreads("raft-client-" + group) : null;
-    ClientEnvironment world = own == null ? requireNonNull(environment) : own;
+    ClientEnvironment given = environment;
+    ClientEnvironment world = given == null ? SharedThreads.take() : given;
     return new RaftClient<>(
         (Codec<C>) requireNonNull(commands),
         (Codec<R>) requireNonNull(replies),
@@ -249,7 +263,8 @@ public final class RaftClientBuilder<C, R> {
         requireNonNull(transport),
         world,
         callbacks,
-        own == null ? () -> {} : own::close);
+        tracer,
+        given == null ? SharedThreads::giveBack : () -> {});
   }
 
   private void check() {
@@ -268,6 +283,7 @@ public final class RaftClientBuilder<C, R> {
         readFrom == null || !readFrom.isBlank(),
         "readFrom='%s' must be a host:port; leave it out to read where the client writes",
         String.valueOf(readFrom));
+    checkAddresses(problems);
     problems.within("timeout", timeout, SHORTEST, LONGEST);
     problems.within("attemptTimeout", attemptTimeout, SHORTEST, LONGEST);
     boolean isPause = problems.within("backOff", backOff, SHORTEST, LONGEST);
@@ -282,6 +298,17 @@ public final class RaftClientBuilder<C, R> {
     problems.within("maxInFlightBytes", maxInFlightBytes, 1, Long.MAX_VALUE);
     problems.within("maxCommandBytes", maxCommandBytes, 1, MOST_COMMAND_BYTES);
     problems.throwIfAny();
+  }
+
+  private void checkAddresses(Problems problems) {
+    ClientTransport judge = transport;
+    if (judge == null || addresses == null) {
+      return;
+    }
+    for (String address : Stream.concat(addresses.stream(), Stream.ofNullable(readFrom)).toList()) {
+      String problem = address == null || address.isBlank() ? null : judge.problem(address);
+      problems.unless(problem == null, "%s", problem);
+    }
   }
 
   private ClientLimits limits() {

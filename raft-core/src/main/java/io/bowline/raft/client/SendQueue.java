@@ -195,7 +195,8 @@ final class SendQueue {
               call.linkId, group, left, Objects.requireNonNull(call.opens));
     }
     return call.kind == Call.Kind.COMMAND
-        ? new ClientRequest.Command(call.linkId, group, left, of.header(call), call.payload)
+        ? new ClientRequest.Command(
+            call.linkId, group, left, of.header(call), call.payload, call.trace)
         : new ClientRequest.CloseSession(call.linkId, group, left, of.closingHeader());
   }
 

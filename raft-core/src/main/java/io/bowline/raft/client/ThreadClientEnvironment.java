@@ -3,22 +3,29 @@ package io.bowline.raft.client;
 import java.security.SecureRandom;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedTransferQueue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 
-/** {@link ClientEnvironment#ofThreads}. */
+/**
+ * {@link ClientEnvironment#ofThreads}. Workers are added when tasks wait and none begins, for then
+ * callbacks block those that there are; never because many tasks come at once.
+ */
 final class ThreadClientEnvironment implements ClientEnvironment {
-  private static final int WORKERS = 2;
-  private static final int MOST_WORKERS = 16; // of a client that blocks in callbacks
+  private static final int WORKERS =
+      Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors()));
+  private static final int MOST_WORKERS = 256;
   private static final long IDLE_SECONDS = 10;
+  private static final long STUCK_MILLIS = 20;
 
   private final ScheduledThreadPoolExecutor timers;
   private final ThreadPoolExecutor workers;
+  private final Executor executor = this::execute;
+  private final AtomicBoolean watched = new AtomicBoolean();
   private final RandomGenerator random = new SecureRandom();
 
   ThreadClientEnvironment(String name) {
@@ -30,40 +37,41 @@ final class ThreadClientEnvironment implements ClientEnvironment {
     workers =
         new ThreadPoolExecutor(
             WORKERS,
-            MOST_WORKERS,
+            WORKERS,
             IDLE_SECONDS,
             TimeUnit.SECONDS,
-            new Waiting(),
-            daemons(name),
-            ThreadClientEnvironment::enqueue);
+            new LinkedTransferQueue<>(),
+            daemons(name));
     workers.allowCoreThreadTimeOut(true);
   }
 
-  /** Behind all workers, each of which is at work. */
-  private static void enqueue(Runnable task, ThreadPoolExecutor pool) {
-    if (pool.isShutdown()) {
-      throw new RejectedExecutionException("the client's environment is closed");
-    }
-    pool.getQueue().add(task);
-    if (pool.isShutdown() && pool.remove(task)) {
-      throw new RejectedExecutionException("the client's environment is closed");
+  private void execute(Runnable task) {
+    workers.execute(task);
+    watchIfAnyWaits();
+  }
+
+  private void watchIfAnyWaits() {
+    if (!watched.get() && !workers.getQueue().isEmpty() && watched.compareAndSet(false, true)) {
+      long done = workers.getCompletedTaskCount();
+      ScheduledFuture<?> unused =
+          timers.schedule(() -> look(done), STUCK_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
-  /** Takes a task only where a worker waits for one; else the pool adds a worker, if it may. */
-  private static final class Waiting extends LinkedTransferQueue<Runnable> {
-    private static final long serialVersionUID = 1;
-
-    @Override
-    public boolean offer(Runnable task) {
-      return tryTransfer(task);
+  /** On the timer's thread: more workers if all stand still, fewer if nothing waits for them. */
+  private void look(long doneBefore) {
+    int size = workers.getCorePoolSize();
+    if (workers.getQueue().isEmpty()) {
+      int needed = Math.min(size, workers.getActiveCount() + WORKERS);
+      workers.setCorePoolSize(needed);
+      workers.setMaximumPoolSize(needed);
+    } else if (workers.getCompletedTaskCount() == doneBefore && workers.getActiveCount() >= size) {
+      int more = Math.min(MOST_WORKERS, 2 * size);
+      workers.setMaximumPoolSize(more);
+      workers.setCorePoolSize(more);
     }
-
-    @Override
-    public boolean add(Runnable task) {
-      put(task);
-      return true;
-    }
+    watched.set(false);
+    watchIfAnyWaits();
   }
 
   @Override
@@ -74,14 +82,13 @@ final class ThreadClientEnvironment implements ClientEnvironment {
   @Override
   public Runnable schedule(long deadlineNanos, Runnable task) {
     ScheduledFuture<?> timer =
-        timers.schedule(
-            () -> workers.execute(task), deadlineNanos - nanoTime(), TimeUnit.NANOSECONDS);
+        timers.schedule(() -> execute(task), deadlineNanos - nanoTime(), TimeUnit.NANOSECONDS);
     return () -> timer.cancel(false);
   }
 
   @Override
   public Executor executor() {
-    return workers;
+    return executor;
   }
 
   @Override

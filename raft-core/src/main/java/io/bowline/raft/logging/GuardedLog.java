@@ -1,5 +1,7 @@
 package io.bowline.raft.logging;
 
+import java.util.StringJoiner;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -9,22 +11,58 @@ import org.slf4j.spi.LoggingEventBuilder;
 /**
  * A logger that cannot hurt: what is behind slf4j is not ours and may throw, and a line that is
  * lost is no reason to stop a stage or to lose an outcome.
+ *
+ * <p>A line stands alone: its subject and its facts are in the message, for most patterns print no
+ * key-values.
  */
 public final class GuardedLog {
-  private final Logger logger;
+  /** Takes the lines of a thread in place of slf4j. */
+  public interface Diversion {
+    /** One line; {@code text} makes it, for most are read by nobody. */
+    void line(String level, Supplier<String> text);
+  }
 
-  private GuardedLog(Logger logger) {
+  private static final ThreadLocal<@Nullable Diversion> DIVERTED = new ThreadLocal<>();
+  private static final @Nullable Object[] NOBODY = {};
+
+  private final Logger logger;
+  private final @Nullable Subject subject;
+
+  private GuardedLog(Logger logger, @Nullable Subject subject) {
     this.logger = logger;
+    this.subject = subject;
   }
 
   /** The log of that class. */
   public static GuardedLog of(Class<?> owner) {
-    return new GuardedLog(LoggerFactory.getLogger(owner));
+    return new GuardedLog(LoggerFactory.getLogger(owner), null);
   }
 
   /** The same over any logger. */
   static GuardedLog over(Logger logger) {
-    return new GuardedLog(logger);
+    return new GuardedLog(logger, null);
+  }
+
+  /** The same log, each of whose lines begins with that node. */
+  public GuardedLog about(Subject node) {
+    return new GuardedLog(logger, node);
+  }
+
+  /** The same for a node whose term is not at hand; {@code group} is null for a whole host. */
+  public GuardedLog about(Object node, @Nullable Object group) {
+    return about(new Subject(node, group));
+  }
+
+  /**
+   * From now on the lines of this thread go there: a simulated node is not the host's.
+   *
+   * @param to null for slf4j
+   * @return where they went before
+   */
+  public static @Nullable Diversion divert(@Nullable Diversion to) {
+    Diversion before = DIVERTED.get();
+    DIVERTED.set(to);
+    return before;
   }
 
   /**
@@ -64,18 +102,50 @@ public final class GuardedLog {
 
   private void log(
       Level level, @Nullable Throwable cause, String message, @Nullable Object[] facts) {
+    @Nullable Object[] whose = subject == null ? NOBODY : subject.facts();
+    Diversion diversion = DIVERTED.get();
+    if (diversion != null) {
+      diversion.line(
+          level.name(), () -> text(whose, message, facts) + (cause == null ? "" : ": " + cause));
+      return;
+    }
     boolean interrupted = Thread.currentThread().isInterrupted();
     try {
-      LoggingEventBuilder event = logger.atLevel(level);
-      for (int i = 0; i + 1 < facts.length; i += 2) {
-        event = event.addKeyValue(String.valueOf(facts[i]), facts[i + 1]);
+      if (logger.isEnabledForLevel(level)) {
+        with(with(logger.atLevel(level), whose), facts)
+            .setCause(cause)
+            .log(text(whose, message, facts));
       }
-      event.setCause(cause).log(message);
     } catch (Throwable lost) { // there is nobody to tell: the work goes on
       clean(interrupted);
       return;
     }
     clean(interrupted);
+  }
+
+  private static LoggingEventBuilder with(LoggingEventBuilder event, @Nullable Object[] facts) {
+    LoggingEventBuilder more = event;
+    for (int i = 0; i + 1 < facts.length; i += 2) {
+      if (facts[i + 1] != null) {
+        more = more.addKeyValue(String.valueOf(facts[i]), facts[i + 1]);
+      }
+    }
+    return more;
+  }
+
+  /** Such as {@code node n1, group main, term 3: snapshot taken (index=7, bytes=412)}. */
+  private static String text(@Nullable Object[] whose, String message, @Nullable Object[] facts) {
+    return listed("", whose, " ", ": ") + message + listed(" (", facts, "=", ")");
+  }
+
+  private static String listed(String before, @Nullable Object[] facts, String is, String behind) {
+    StringJoiner list = new StringJoiner(", ", before, behind).setEmptyValue("");
+    for (int i = 0; i + 1 < facts.length; i += 2) {
+      if (facts[i + 1] != null) {
+        list.add(facts[i] + is + facts[i + 1]);
+      }
+    }
+    return list.toString();
   }
 
   /** A flag that the logger left would close the next file that this thread reads. */

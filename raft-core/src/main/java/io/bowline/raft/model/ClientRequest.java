@@ -34,9 +34,25 @@ public sealed interface ClientRequest {
   record CloseSession(long id, GroupId group, long timeoutNanos, SessionHeader session)
       implements ClientRequest {}
 
-  /** A command within a session. */
-  record Command(long id, GroupId group, long timeoutNanos, SessionHeader session, Payload command)
-      implements ClientRequest {}
+  /**
+   * A command within a session.
+   *
+   * @param trace null unless its client traces it
+   */
+  record Command(
+      long id,
+      GroupId group,
+      long timeoutNanos,
+      SessionHeader session,
+      Payload command,
+      @Nullable TraceContext trace)
+      implements ClientRequest {
+    /** One that is not traced. */
+    public Command(
+        long id, GroupId group, long timeoutNanos, SessionHeader session, Payload command) {
+      this(id, group, timeoutNanos, session, command, null);
+    }
+  }
 
   /** A query whose answer is as fresh as its mode says. */
   record Query(long id, GroupId group, long timeoutNanos, Payload query, ReadMode mode)

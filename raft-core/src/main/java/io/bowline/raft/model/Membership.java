@@ -103,6 +103,11 @@ public record Membership(
     return null;
   }
 
+  /** For people: each member's id, role and address. */
+  public List<String> describe() {
+    return members.stream().map(m -> m.id() + " " + m.role() + " " + m.address()).toList();
+  }
+
   /** Whether two majorities have to agree. */
   public boolean isJoint() {
     return members.stream().anyMatch(m -> m.role().isJoint());

@@ -1,6 +1,5 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Membership;
@@ -20,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  * the way (protocol 13). One thread; used once.
  */
 final class ApplyCursor implements Applier.Commands {
-  private static final GuardedLog LOG = GuardedLog.of(ApplyCursor.class);
 
   /** What is kept for a reply that no bytes could be made of; known by being this very object. */
   static final Payload UNENCODABLE = Payload.of(new byte[0]);
@@ -45,6 +43,10 @@ final class ApplyCursor implements Applier.Commands {
   private @Nullable SessionHeader header;
   private @Nullable ByteBuffer command;
   private long commands;
+  private int duplicates;
+  private int expired;
+  private int overBounds;
+  private @Nullable Throwable unencodable;
   private @Nullable List<StateRecord> records;
 
   /** {@code stored} is null where the state does not outlive the process. */
@@ -136,6 +138,7 @@ final class ApplyCursor implements Applier.Commands {
     if (verdict == SessionTable.Verdict.Plain.FRESH) {
       return true;
     }
+    count(verdict);
     Proposal owner = owner();
     if (owner == null) {
       return false;
@@ -154,6 +157,17 @@ final class ApplyCursor implements Applier.Commands {
       verdicts.add(() -> outcomes.refused(owner, new Refusal.SessionExpired(of.session())));
     }
     return false;
+  }
+
+  private void count(SessionTable.Verdict verdict) {
+    if (verdict instanceof SessionTable.Verdict.Duplicate) {
+      duplicates++;
+    } else if (verdict instanceof SessionTable.Verdict.OverBytes
+        || verdict == SessionTable.Verdict.Plain.BEYOND_WINDOW) {
+      overBounds++;
+    } else {
+      expired++;
+    }
   }
 
   private void duplicate(Proposal owner, SessionTable.Verdict.Duplicate before) {
@@ -237,7 +251,7 @@ final class ApplyCursor implements Applier.Commands {
       if (e instanceof Error error && Foreign.isFatal(error)) {
         throw error;
       }
-      LOG.warn(e, "a reply does not encode: its caller is told Unknown");
+      unencodable = e;
       return UNENCODABLE;
     }
   }
@@ -297,5 +311,18 @@ final class ApplyCursor implements Applier.Commands {
   /** Commands that had an effect. */
   long commands() {
     return commands;
+  }
+
+  /** Tells the commands that had an effect, and why others had none. */
+  void measure(NodeMetrics metrics) {
+    metrics.add("bowline.apply.commands.total", commands);
+    metrics.addIfAny("bowline.sessions.verdicts.total", "verdict", "duplicate", duplicates);
+    metrics.addIfAny("bowline.sessions.verdicts.total", "verdict", "expired", expired);
+    metrics.addIfAny("bowline.sessions.verdicts.total", "verdict", "over_bounds", overBounds);
+  }
+
+  /** What the codec of replies threw last; null if nothing. */
+  @Nullable Throwable unencodable() {
+    return unencodable;
   }
 }

@@ -37,6 +37,7 @@ final class ApplyPipeline extends Actor {
   private final NodeMetrics metrics;
   private final NodeEnvironment environment;
   private final ApplyPace pace;
+  private final ApplyWatch watch;
   private final Executor callbacks;
   private final Listener listener;
   private final WaitingReads reads;
@@ -66,6 +67,7 @@ final class ApplyPipeline extends Actor {
     this.metrics = shared.metrics;
     this.environment = environment;
     this.pace = shared.admission.pace();
+    this.watch = shared.applyWatch;
     this.outcomes = new Outcomes(shared.admission);
     this.reads = new WaitingReads(environment, pace, outcomes);
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
@@ -267,7 +269,9 @@ final class ApplyPipeline extends Actor {
   private boolean apply(EntryBatch batch) {
     @Nullable Proposal @Nullable [] owners = pending.claim(batch, outcomes);
     ApplyCursor cursor = state.cursor(batch, owners, outcomes);
-    pace.begins(environment.nanoTime());
+    long began = environment.nanoTime();
+    pace.begins(began);
+    watch.begins(began);
     try {
       state.apply(cursor);
     } catch (Exception | Error e) {
@@ -277,6 +281,7 @@ final class ApplyPipeline extends Actor {
       listener.applyFailed(ApplyFailure.reason(cursor, e), e);
       return false;
     }
+    watch.ended(batch, cursor, owners, environment.nanoTime());
     levels.applied(state.settings());
     cursor.tell();
     pending.applied(batch.last(), outcomes);
@@ -284,7 +289,7 @@ final class ApplyPipeline extends Actor {
     pace.applied(batch.count(), lastApplied, environment.nanoTime());
     tail.applied(lastApplied);
     state.applied(batch);
-    metrics.add("bowline.apply.commands.total", cursor.commands());
+    cursor.measure(metrics);
     measure();
     listener.applied();
     return true;

@@ -21,6 +21,7 @@ final class Calls {
   private final Consumer<Runnable> raftStage;
   private final ApplyPipeline apply;
   private final Admission admission;
+  private final Refusals refusals;
   private final Outcomes outcomes;
   private final NodeMetrics metrics;
   private final Executor callbacks;
@@ -43,6 +44,7 @@ final class Calls {
     this.raftStage = raftStage;
     this.apply = apply;
     this.admission = shared.admission;
+    this.refusals = shared.refusals;
     this.outcomes = shared.outcomes;
     this.metrics = shared.metrics;
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
@@ -117,6 +119,9 @@ final class Calls {
   void askReads(long now, Consumer<Input> core) {
     List<Query> byRound = new ArrayList<>(queries.size());
     List<Query> byLease = new ArrayList<>(0);
+    int nearby = 0;
+    int atLeast = 0;
+    int atMostOld = 0;
     for (Query query : queries) {
       if (query instanceof Watch watch) {
         long within = watch.deadlineNanos - now;
@@ -127,8 +132,16 @@ final class Calls {
         byLease.add(query);
       } else {
         memberReads.add(query, now);
+        nearby++;
+        atLeast += query.mode instanceof ReadMode.AtLeast ? 1 : 0;
+        atMostOld += query.mode instanceof ReadMode.AtMostOld ? 1 : 0;
       }
     }
+    count("linearizable", byRound.size());
+    count("lease", byLease.size());
+    count("any_member", nearby - atLeast - atMostOld);
+    count("at_least", atLeast);
+    count("at_most_old", atMostOld);
     if (!byLease.isEmpty()) {
       core.accept(new Input.LeaseRead(ticket(byLease), byLease.size()));
     }
@@ -138,6 +151,10 @@ final class Calls {
     if (memberReads.wantsQuestion()) {
       core.accept(memberReads.question(++lastTicket, now));
     }
+  }
+
+  private void count(String mode, int asked) {
+    metrics.addIfAny("bowline.reads.total", "mode", mode, asked);
   }
 
   /** Under which they are about to wait for the core. */
@@ -179,6 +196,7 @@ final class Calls {
   void deliver() {
     outcomes.deliver(callbacks);
     admission.measure(metrics);
+    refusals.measure(metrics);
   }
 
   /** The node ends: each call hears {@code because}, or {@code unknown} if it has an index. */

@@ -83,6 +83,9 @@ final class DiskWriter extends Actor {
   private volatile State state = State.RESTING;
   private volatile long call; // the newest: a completion of an older one says nothing
   private long lastNumber;
+  private Activity fsync = Activity.NONE;
+  private long groupIndex;
+  private long groupBytes;
 
   DiskWriter(
       RaftStorage storage,
@@ -227,6 +230,9 @@ final class DiskWriter extends Actor {
   private void write(Write first) {
     long started = environment.nanoTime();
     lastNumber = first.number();
+    fsync = metrics.begin(Activity.Kind.FSYNC);
+    groupIndex = 0;
+    groupBytes = 0;
     Ballot ballot = first.ballot();
     if (ballot != null) {
       issue(done -> storage.saveBallot(ballot, done), () -> written(started));
@@ -242,7 +248,10 @@ final class DiskWriter extends Actor {
     for (EntryBatch next = first.entries(); next != null; next = nextOfGroup(bytes)) {
       bytes += next.byteLength();
       group.add(next);
+      groupIndex = next.isEmpty() ? groupIndex : next.lastIndex();
     }
+
+    groupBytes = bytes;
     metrics.add("bowline.log.written.bytes", bytes);
     issue(done -> storage.append(group, commitIndex, done), () -> written(started));
   }
@@ -260,6 +269,7 @@ final class DiskWriter extends Actor {
   }
 
   private void written(long started) {
+    fsync.end(groupIndex, groupBytes);
     metrics.time("bowline.log.fsync.seconds", environment.nanoTime() - started);
     metrics.set("bowline.log.bytes", storage.logBytes());
     if (end == End.NOT_YET) {

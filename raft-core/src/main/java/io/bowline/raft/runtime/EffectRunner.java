@@ -20,6 +20,7 @@ final class EffectRunner {
   private final TailCache tail;
   private final ApplyPipeline apply;
   private final LogProgress progress;
+  private final AppendTimes times;
   private final PendingProposals pending;
   private final PendingReads reads;
   private final MemberReads memberReads;
@@ -44,6 +45,7 @@ final class EffectRunner {
     this.tail = shared.tail;
     this.apply = apply;
     this.progress = new LogProgress(writer, apply, tail, shared.metrics);
+    this.times = shared.appendTimes;
     this.pending = shared.pending;
     this.reads = shared.reads;
     this.memberReads = shared.memberReads;
@@ -89,6 +91,7 @@ final class EffectRunner {
       outbox.send(send);
     } else if (effect instanceof Effect.Commit commit) {
       progress.committed(commit.index());
+      times.committed(commit.index());
     } else if (effect instanceof Effect.WakeAt at) {
       wake.by(at.deadlineNanos());
     } else if (effect instanceof Effect.ReadsReady ready) {
@@ -120,6 +123,7 @@ final class EffectRunner {
   private void tell(Effect effect) {
     if (effect instanceof Effect.RoleChanged change) {
       outbox.roleChanged(change);
+      times.forget();
       listener.roleChanged(change);
     } else if (effect instanceof Effect.MembershipChanged change) {
       listener.membershipChanged(change);
@@ -157,6 +161,7 @@ final class EffectRunner {
     }
     EntryBatch batch =
         OwnEntries.encode(proposed.proposals(), append.first(), append.replicatedTime());
+    times.appended(append.first().index(), proposed.proposals());
     pending.add(append.first(), proposed.proposals());
     return batch;
   }
@@ -201,6 +206,7 @@ final class EffectRunner {
   /** This node's own log is durable up to there, as its entries are now. */
   void durable(long index) {
     progress.durable(index);
+    times.durable(index);
   }
 
   /** At the end of a turn; the index up to which entries may be applied. */

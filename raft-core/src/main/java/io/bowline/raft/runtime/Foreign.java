@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.Subject;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import java.util.LinkedHashMap;
@@ -26,16 +27,19 @@ public final class Foreign {
   }
 
   private final NodeEnvironment environment;
-  private final GroupId group;
-  private final NodeId node;
+  private final Subject subject;
   private final Map<String, Told> told = new LinkedHashMap<>();
   private volatile Consumer<Throwable> fatal = cause -> {};
 
   /** For one node. */
   public Foreign(NodeEnvironment environment, GroupId group, NodeId node) {
     this.environment = environment;
-    this.group = group;
-    this.node = node;
+    this.subject = new Subject(node, group);
+  }
+
+  /** The node, as its lines in the log name it. */
+  Subject subject() {
+    return subject;
   }
 
   /** Ends the node when memory has run out. */
@@ -67,7 +71,7 @@ public final class Foreign {
     }
     long more = toTell(sentence);
     if (more >= 0) {
-      LOG.warn(cause, sentence, "group", group, "node", node, "more", more);
+      LOG.about(subject).warn(cause, sentence, "more", more == 0 ? null : more);
     }
   }
 

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * has files written in the background, wakes the founding, and says once a minute for whom it
  * waits. Runs on the raft stage, beside the loop and before it.
  */
-final class GreetingStage extends Actor {
-  private static final GuardedLog LOG = GuardedLog.of(GreetingStage.class);
+final class GreetingStage extends Actor implements Handshakes {
+
   private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
 
   /** Peers that talk more than that without end are refused; own tasks are not counted. */
@@ -60,10 +60,10 @@ final class GreetingStage extends Actor {
     void mustEnd(String reason, Throwable cause);
   }
 
-  private final GroupId group;
   private final NodeId self;
   private final RaftStorage storage;
   private final NodeEnvironment environment;
+  private final GuardedLog log;
   private final Executor background;
   private final Founder founder;
   private final Predicate<Incarnation> counts;
@@ -91,10 +91,11 @@ final class GreetingStage extends Actor {
       Predicate<Incarnation> counts,
       Listener listener) {
     super(environment.executor(NodeEnvironment.Stage.RAFT));
-    this.group = group;
+
     this.self = self;
     this.storage = storage;
     this.environment = environment;
+    this.log = environment.log(GreetingStage.class);
     this.background = environment.executor(NodeEnvironment.Stage.BACKGROUND);
     this.founder = founder;
     this.counts = counts;
@@ -126,19 +127,23 @@ final class GreetingStage extends Actor {
 
   // ---- from any thread
 
-  void opened(GroupLink link) {
+  @Override
+  public void opened(GroupLink link) {
     post(() -> greeter.opened(link));
   }
 
-  void closed(GroupLink link) {
+  @Override
+  public void closed(GroupLink link) {
     post(() -> greeter.closed(link));
   }
 
-  void refused(GroupLink link, String reason) {
+  @Override
+  public void refused(GroupLink link, String reason) {
     post(() -> greeter.refused(link, reason));
   }
 
-  void said(GroupLink link, GroupWord word) {
+  @Override
+  public void said(GroupLink link, GroupWord word) {
     if (waiting.get() >= MOST_WAITING) {
       link.refuse("too many words of handshakes wait here: ask again later");
       return;
@@ -212,12 +217,7 @@ final class GreetingStage extends Actor {
     if (stopped || founder.isComplete()) {
       return;
     }
-    LOG.info(
-        "node " + self + " of group " + group + ": " + founder.status().text(),
-        "group",
-        group,
-        "node",
-        self);
+    log.info(founder.status().text());
     cancelMinute =
         environment.schedule(environment.nanoTime() + MINUTE, () -> post(this::sayWhomItWaitsFor));
   }
@@ -272,15 +272,7 @@ final class GreetingStage extends Actor {
     if (!complaints.isNews(peer, what)) {
       return;
     }
-    LOG.warn(
-        null,
-        "group " + group + " of node " + self + ": " + what,
-        "group",
-        group,
-        "node",
-        self,
-        "peer",
-        peer);
+    log.warn(null, what, "peer", peer);
   }
 
   /** The results that the greeter hands over. */

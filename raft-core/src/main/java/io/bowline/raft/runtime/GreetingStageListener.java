@@ -45,6 +45,7 @@ final class GreetingStageListener implements GreetingStage.Listener {
   @Override
   public void met(NodeId id, @Nullable DirectoryState theirs) {
     if (!node.isEnded()) {
+      node.reports().met(id, theirs == null ? null : theirs.incarnation(), node.membership());
       node.loop().post(toCore(id, theirs));
     }
   }

@@ -43,6 +43,16 @@ record GuardedMetrics(NodeMetrics metrics, Foreign foreign) implements NodeMetri
   }
 
   @Override
+  public void add(String name, String tag, String value, long delta) {
+    foreign.call(SEAM, () -> metrics.add(name, tag, value, delta));
+  }
+
+  @Override
+  public Activity begin(Activity.Kind kind) {
+    return FlightEvents.begin(kind, foreign.subject());
+  }
+
+  @Override
   public void time(String name, long nanos) {
     boolean interrupted = Thread.currentThread().isInterrupted();
     try {

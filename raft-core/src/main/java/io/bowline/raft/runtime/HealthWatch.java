@@ -60,6 +60,11 @@ final class HealthWatch {
     alarm.by(health.nextLookNanos(nowNanos));
   }
 
+  /** Raft stage: there is a turn by then. */
+  void lookAgainBy(long deadlineNanos) {
+    alarm.by(deadlineNanos);
+  }
+
   private void say(Health.@Nullable Trouble trouble) {
     if (trouble != told) {
       told = trouble;

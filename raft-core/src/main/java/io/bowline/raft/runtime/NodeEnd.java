@@ -1,7 +1,10 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Refusal;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,11 +13,13 @@ import org.jspecify.annotations.Nullable;
  * Safe from any thread.
  */
 final class NodeEnd {
-  private final AtomicBoolean begun = new AtomicBoolean();
+  /** {@code halted} is null where the node was closed. */
+  private record Cause(@Nullable String halted, long atNanos) {}
+
+  private final AtomicReference<@Nullable Cause> cause = new AtomicReference<>();
   private final CompletableFuture<@Nullable Void> released = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> applyLeft = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> closed;
-  private volatile @Nullable String haltedBecause;
 
   /** {@code last} is done when the log is closed and the state machine left. */
   NodeEnd(Runnable last) {
@@ -25,21 +30,32 @@ final class NodeEnd {
    * True for the first caller; {@code halted} is seen by all threads that see that the node has
    * ended.
    */
-  boolean begin(@Nullable String halted) {
-    if (!begun.compareAndSet(false, true)) {
-      return false;
-    }
-    haltedBecause = halted;
-    return true;
+  boolean begin(@Nullable String halted, long nowNanos) {
+    return cause.compareAndSet(null, new Cause(halted, nowNanos));
   }
 
   boolean hasBegun() {
-    return begun.get();
+    return cause.get() != null;
   }
 
   /** Why the node stopped for good; null if it did not, or was closed. */
   @Nullable String haltedBecause() {
-    return haltedBecause;
+    Cause first = cause.get();
+    return first == null ? null : first.halted();
+  }
+
+  /** What a caller is told once it has begun. */
+  Refusal refusal(NodeId self, GroupId group, long nowNanos) {
+    Cause first = cause.get();
+    String node = "node " + self + " of group " + group;
+    return new Refusal.Closed(
+        first == null || first.halted() == null
+            ? node + " is closed"
+            : node
+                + " halted "
+                + (nowNanos - first.atNanos()) / 1_000_000_000L
+                + " s ago: "
+                + first.halted());
   }
 
   /** No write can be issued any more and the lock is given back. */

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.logging.GuardedLog;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +78,11 @@ public interface NodeEnvironment extends AutoCloseable {
    * wake up first costs more than most turns.
    */
   boolean lendsThreads();
+
+  /** The log of that class; the environment of one node has each line name it. */
+  default GuardedLog log(Class<?> owner) {
+    return GuardedLog.of(owner);
+  }
 
   /** The file system. */
   Disk disk();

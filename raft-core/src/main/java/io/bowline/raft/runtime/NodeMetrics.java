@@ -32,6 +32,23 @@ public interface NodeMetrics {
   /** A counter. */
   void add(String name, long delta);
 
+  /** A counter with a tag. */
+  default void add(String name, String tag, String value, long delta) {
+    add(name, delta);
+  }
+
+  /** The same, unless there is nothing to add. */
+  default void addIfAny(String name, String tag, String value, long delta) {
+    if (delta != 0) {
+      add(name, tag, value, delta);
+    }
+  }
+
+  /** Something begins that a flight recording shows. */
+  default Activity begin(Activity.Kind kind) {
+    return Activity.NONE;
+  }
+
   /** A timer. */
   void time(String name, long nanos);
 

@@ -1,16 +1,23 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Effect;
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.NodeEvents.LeaderView;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.transport.Transport;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,29 +25,31 @@ import org.jspecify.annotations.Nullable;
  * ended streams to the transport. Remembers what it last said of the leader.
  */
 final class NodeReports {
-  private static final GuardedLog LOG = GuardedLog.of(NodeReports.class);
-
   private final GroupId group;
   private final NodeId self;
   private final Transport transport;
   private final Foreign foreign;
   private final NodeEvents events;
   private final NodeMetrics metrics;
+  private final GuardedLog log;
+  private final PeersMet met = new PeersMet();
   private volatile LeaderView view = LeaderView.NONE;
 
-  NodeReports(
-      GroupId group,
-      NodeId self,
-      Transport transport,
-      Foreign foreign,
-      NodeEvents events,
-      NodeMetrics metrics) {
-    this.group = group;
-    this.self = self;
-    this.transport = transport;
-    this.foreign = foreign;
-    this.events = events;
+  /** From when no leader is known; the raft stage's, once the core has begun. */
+  private Activity election = Activity.NONE;
+
+  /** The last term in which a leader was known. */
+  private long ledTerm;
+
+  NodeReports(NodeSetup setup, NodeMetrics metrics) {
+    this.group = setup.group();
+    this.self = setup.core().self();
+    this.transport = setup.transport();
+    this.foreign = setup.world().foreign();
+    this.events = setup.events();
     this.metrics = metrics;
+    this.log = setup.world().log(NodeReports.class);
+    foreign.subject().term(setup.storage().ballot().term());
   }
 
   /** Role, term, leader and where it listens, as last told. Any thread. */
@@ -48,47 +57,95 @@ final class NodeReports {
     return view;
   }
 
+  /** Before all else: an alert needs a figure that is 0, where none at all says nothing. */
+  void opened() {
+    metrics.set("bowline.leader.known", 0);
+    metrics.set("bowline.leading", 0);
+    metrics.set("bowline.serving", 0);
+    metrics.set("bowline.snapshot.bytes", 0);
+    metrics.add("bowline.elections.total", 0);
+    for (String verdict : List.of("duplicate", "expired", "over_bounds")) {
+      metrics.add("bowline.sessions.verdicts.total", "verdict", verdict, 0);
+    }
+  }
+
+  /** The core is made, of what the storage holds. */
+  void started(CoreStatus core, RaftStorage storage) {
+    RecoveryReport found = storage.report();
+    long before = storage.log().before().index();
+    long last = core.last().index();
+    log.info(
+        last == 0 && core.term() == 0 ? "started" : "resumed",
+        "members",
+        core.effective().describe(),
+        "log",
+        last == before ? "empty behind " + last : (before + 1) + " to " + last,
+        "committed",
+        core.commitIndex(),
+        "segmentsRead",
+        found.segments(),
+        "tornBytes",
+        found.tornBytes(),
+        "findings",
+        found.findings().isEmpty() ? null : found.findings());
+    metrics.set("bowline.term", core.term());
+
+    metrics.set("bowline.members", core.effective().members().size());
+    election = metrics.begin(Activity.Kind.ELECTION);
+  }
+
   /** The group has all of its initial members, and this node is one of them. */
   void founded(Membership record) {
-    LOG.info(
-        "group " + group + " is founded, node " + self + " is complete",
-        "group",
-        group,
-        "node",
-        self,
-        "founding",
-        FoundingId.of(record));
+    log.info("the group is founded, this node is complete", "founding", FoundingId.of(record));
   }
 
   /** Raft stage: role, term or known leader changed. */
   void roleChanged(Effect.RoleChanged change, @Nullable String leaderAddress) {
+    LeaderView before = view;
     view = new LeaderView(change.role(), change.term(), change.leader(), leaderAddress);
-    LOG.info(
-        "role changed",
-        "group",
-        group,
-        "node",
-        self,
-        "term",
-        change.term(),
-        "role",
-        change.role(),
-        "leader",
-        change.leader());
-    metrics.set("bowline.term", change.term());
+    foreign.subject().term(change.term());
+    log.info("role changed", "role", change.role(), "leader", change.leader());
+    measure(before, view);
     events.roleChanged(change.role(), change.term(), change.leader());
+  }
+
+  private void measure(LeaderView before, LeaderView now) {
+    long leads = now.role() == NodeRole.LEADER ? 1 : 0;
+    metrics.set("bowline.term", now.term());
+    metrics.set("bowline.leading", leads);
+    metrics.set("bowline.leader.known", now.leader() == null ? 0 : 1);
+    if (now.leader() != null && (before.leader() == null || before.term() != now.term())) {
+      metrics.add("bowline.elections.total", now.term() == ledTerm ? 0 : 1);
+      ledTerm = now.term();
+      election.end(now.term(), leads);
+      election = Activity.NONE;
+    } else if (now.leader() == null && before.leader() != null) {
+      election = metrics.begin(Activity.Kind.ELECTION);
+    }
+  }
+
+  /** That directory answers where the id is dialled, or none does any more. */
+  void met(NodeId id, @Nullable Incarnation directory, Membership inForce) {
+    String stranger = met.met(id, directory) ? met.doesNotCount(id, inForce) : null;
+    if (stranger != null) {
+      warn(stranger + "; if its disk was lost, replace it: see docs/operations/members.md");
+    }
+  }
+
+  /** Raft stage: for so long no leader has been known. */
+  void leaderless(long seconds, Membership inForce, Function<NodeId, @Nullable String> complaints) {
+    List<String> why = new ArrayList<>(met.voters(self, inForce, complaints));
+    Member own = inForce.member(self);
+    if (own == null || !own.role().votes()) {
+      why.add("this node is no voter");
+    }
+    why.add("see docs/operations/no-leader.md");
+    warn("no leader for " + seconds + " s: " + String.join("; ", why));
   }
 
   /** Raft stage. */
   void handsOver(String why) {
-    LOG.info(
-        "node " + self + " hands over the leadership of group " + group + ": " + why,
-        "group",
-        group,
-        "node",
-        self,
-        "term",
-        view.term());
+    log.info("hands over the leadership: " + why);
   }
 
   /** Raft stage: the leader may have moved, or be named only now. */
@@ -99,20 +156,15 @@ final class NodeReports {
 
   /** Raft stage: another membership is in force. */
   void membershipChanged(long index, Membership membership) {
-    List<String> members =
-        membership.members().stream()
-            .map(m -> m.id() + " " + m.role() + " " + m.address())
-            .toList();
-    LOG.info("members changed", "group", group, "node", self, "index", index, "members", members);
+    log.info("members changed", "index", index, "members", membership.describe());
+    metrics.set("bowline.members", membership.members().size());
     events.membershipChanged(membership);
   }
 
   /** Raft stage, once. */
   void removed(long index) {
     warn(
-        "node "
-            + self
-            + " was removed from group "
+        "this node was removed from group "
             + group
             + " at index "
             + index
@@ -122,31 +174,17 @@ final class NodeReports {
 
   /** Raft stage: what that directory said cannot be, or it answers no more. */
   void reset(Peer peer, String reason) {
-    LOG.warn(
-        null,
-        "streams of " + peer.id() + " are ended: " + reason,
-        "group",
-        group,
-        "node",
-        self,
-        "peer",
-        peer);
+    log.warn(null, "streams of " + peer.id() + " are ended: " + reason, "peer", peer);
     foreign.call("the transport", () -> transport.reset(group, peer, reason));
   }
 
   /** Raft stage: what another node says contradicts what is committed here (durability P4). */
   void unhealthy(String reason) {
-    LOG.error(
-        null,
-        "the group is unhealthy: " + reason + "; see docs/operations/contradiction.md",
-        "group",
-        group,
-        "node",
-        self);
+    log.error(null, "the group is unhealthy: " + reason + "; see docs/operations/contradiction.md");
   }
 
   void warn(String message) {
-    LOG.warn(null, message, "group", group, "node", self);
+    log.warn(null, message);
   }
 
   /** Raft stage: whether the node serves from now on, and if not, why. */
@@ -155,15 +193,20 @@ final class NodeReports {
       warn("does not serve: " + trouble.meaning());
     }
     boolean now = trouble == null;
+    metrics.set("bowline.serving", now ? 1 : 0);
     foreign.call("the transport", () -> transport.health(group, now));
     events.serving(now);
   }
 
   /** The last role of a node that ends, and before it, why it halted. */
-  void ended(@Nullable String halted, @Nullable Throwable cause) {
+  void ended(@Nullable String halted, @Nullable Throwable cause, long lastApplied) {
     if (halted != null) {
-      LOG.error(cause, "node halted: " + halted, "group", group, "node", self);
+      log.error(cause, "node halted: " + halted);
+    } else {
+      log.info("stopped", "applied", lastApplied);
     }
+    metrics.set("bowline.leading", 0);
+    metrics.set("bowline.leader.known", 0);
     events.roleChanged(NodeRole.FOLLOWER, view.term(), null);
   }
 }

@@ -20,8 +20,6 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.NodeEvents.LeaderView;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.transport.DirectoryState;
-import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -118,6 +116,16 @@ public final class NodeRuntime {
     return shared.news;
   }
 
+  /** Where traced proposals are told of. */
+  public Traces traces() {
+    return shared.traces;
+  }
+
+  /** Where refusals are counted. */
+  public Refusals refusals() {
+    return shared.refusals;
+  }
+
   /** Raft stage: another membership is in force, and may name who waits to be added. */
   void greetNewMembers() {
     greeting.membershipChanged();
@@ -160,6 +168,7 @@ public final class NodeRuntime {
 
   /** Gets to know the peers; as soon as the group is founded the core takes its first step. */
   public void start() {
+    shared.reports.opened();
     Founding stored = storage.identity().founding();
     Membership record = stored.record();
     if (stored.isComplete() && record != null) {
@@ -178,6 +187,7 @@ public final class NodeRuntime {
             setup.core(), storage.ballot(), storage.log(), record, committed, world.random("core"));
     shared.peers.tell(core.status().effective());
 
+    shared.reports.started(core.status(), storage);
     setup.events().membershipChanged(membership());
     foundingId = storage.identity().founding().id();
     shared.memberReads.founded(Objects.requireNonNull(foundingId));
@@ -185,7 +195,7 @@ public final class NodeRuntime {
     stages.runner.begins(core.status().commitIndex());
     MembershipAt settled = core.status().committed();
     committed(settled.id().index(), settled.membership());
-    PeerFigures figures = new PeerFigures(shared.metrics);
+    PeerFigures figures = new PeerFigures(shared.metrics, storage::bytesFrom);
     loop.task(() -> loop.begin(new RunningCore(core, stages.runner, figures, this::lastApplied)));
     loop.post(GreetingStageListener.toCore(self, own));
   }
@@ -200,26 +210,9 @@ public final class NodeRuntime {
     return foundingId;
   }
 
-  // ---- what the transport tells, on its threads
-
-  /** A stream that this host has dialled may carry the group. */
-  public void opened(GroupLink link) {
-    greeting.opened(link);
-  }
-
-  /** A word of a handshake. */
-  public void said(GroupLink link, GroupWord word) {
-    greeting.said(link, word);
-  }
-
-  /** The other side refused the group on that stream. */
-  public void refused(GroupLink link, String reason) {
-    greeting.refused(link, reason);
-  }
-
-  /** That stream carries the group no more. */
-  public void closed(GroupLink link) {
-    greeting.closed(link);
+  /** Where the transport tells of handshakes, on its threads. */
+  public Handshakes handshakes() {
+    return greeting;
   }
 
   /**
@@ -252,7 +245,7 @@ public final class NodeRuntime {
   }
 
   private Refusal closedRefusal() {
-    return new Refusal.Closed("node " + self + " of group " + group + " is closed or halted");
+    return end.refusal(self, group, world.nanoTime());
   }
 
   /** A peer's message. Any thread. */
@@ -367,7 +360,7 @@ public final class NodeRuntime {
 
   /** Once, whoever is first; a halted node may be closed, which changes nothing more. */
   private void end(String unknown, @Nullable String halted, @Nullable Throwable cause) {
-    if (end.begin(halted)) {
+    if (end.begin(halted, world.nanoTime())) {
       loop.end(() -> endOnRaftStage(unknown, halted, cause));
     }
   }
@@ -389,7 +382,7 @@ public final class NodeRuntime {
       stages.writer.close(end::logReleased);
     }
     world.foreign().call("the transport", () -> setup.transport().closeGroup(group));
-    shared.reports.ended(halted, cause);
+    shared.reports.ended(halted, cause, lastApplied());
     stages.health.end();
     if (halted != null) {
       setup.events().halted(halted, cause);

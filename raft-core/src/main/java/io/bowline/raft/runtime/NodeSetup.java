@@ -4,6 +4,7 @@ import io.bowline.raft.core.CoreConfig;
 import io.bowline.raft.founding.Founder;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Tracer;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.transport.DirectoryState;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The parts of a node.
  *
  * @param storage open, and closed by the node
+ * @param tracer null for none
  * @param hints a membership that says where else members may be reached; null for none
  * @param listensFirst whether a single member listens for its group before it founds it anew
  *     (identity 10)
@@ -29,6 +31,7 @@ public record NodeSetup(
     Applier applier,
     NodeEvents events,
     NodeMetrics metrics,
+    @Nullable Tracer tracer,
     @Nullable Membership hints,
     boolean listensFirst,
     int applicationLevel) {

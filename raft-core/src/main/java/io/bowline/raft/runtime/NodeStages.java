@@ -22,7 +22,9 @@ final class NodeStages {
     RuntimeConfig config = setup.config();
     RaftStorage storage = setup.storage();
     NodeWorld world = setup.world();
-    LoopListener listener = new RaftStageListener(node, shared.peers, shared.reports);
+    LoopListener listener =
+        new RaftStageListener(
+            node, shared.peers, shared.reports, setup.core().electionTimeoutNanos());
     this.writer =
         new DiskWriter(
             storage,

@@ -1,8 +1,10 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.NodeEnvironment.Stage;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
@@ -185,6 +187,11 @@ public final class NodeWorld implements NodeEnvironment {
   @Override
   public boolean lendsThreads() {
     return environment.lendsThreads();
+  }
+
+  @Override
+  public GuardedLog log(Class<?> owner) {
+    return GuardedLog.of(owner).about(foreign.subject());
   }
 
   @Override

@@ -61,6 +61,12 @@ final class PeerAddresses {
     return membership.members().stream().anyMatch(m -> directory.equals(m.incarnation()));
   }
 
+  /** Whether this node is a voter by it. Any thread. */
+  boolean votes() {
+    Member own = membership.member(self);
+    return own != null && own.role().votes();
+  }
+
   /** The address of a member; null if it is none. */
   @Nullable String of(@Nullable NodeId id) {
     Member member = id == null ? null : membership.member(id);

@@ -4,6 +4,7 @@ import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.model.NodeId;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /**
@@ -15,11 +16,14 @@ final class PeerFigures {
   private static final long PAUSE_NANOS = 250_000_000;
 
   private final NodeMetrics metrics;
+  private final LongUnaryOperator bytesFrom;
   private Set<NodeId> told = Set.of();
   private boolean begun;
   private long toldAt;
 
-  PeerFigures(NodeMetrics metrics) {
+  /** {@code bytesFrom} says what the log holds from an index on. */
+  PeerFigures(NodeMetrics metrics, LongUnaryOperator bytesFrom) {
+    this.bytesFrom = bytesFrom;
     this.metrics = metrics;
   }
 
@@ -38,18 +42,20 @@ final class PeerFigures {
       NodeId peer = to.to().id();
       peers.add(peer);
       long lag = Math.max(0, core.last().index() - to.matchIndex());
-      tell(peer, lag, to.inflightBytes(), number(to.state()));
+      long lagBytes = lag == 0 ? 0 : bytesFrom.applyAsLong(to.matchIndex() + 1);
+      tell(peer, lag, lagBytes, to.inflightBytes(), number(to.state()));
     }
     for (NodeId peer : told) {
       if (!peers.contains(peer)) {
-        tell(peer, 0, 0, 0);
+        tell(peer, 0, 0, 0, 0);
       }
     }
     told = peers;
   }
 
-  private void tell(NodeId peer, long lag, long inflightBytes, long state) {
+  private void tell(NodeId peer, long lag, long lagBytes, long inflightBytes, long state) {
     metrics.set("bowline.peer.lag.entries", peer, lag);
+    metrics.set("bowline.peer.lag.bytes", peer, lagBytes);
     metrics.set("bowline.peer.inflight.bytes", peer, inflightBytes);
     metrics.set("bowline.peer.state", peer, state);
   }

@@ -15,6 +15,9 @@ public abstract non-sealed class Proposal extends Call {
 
   private @Nullable Payload payload;
 
+  /** Null unless it is traced; set before it enters the mailbox. */
+  @Nullable ProposalTrace trace;
+
   /**
    * The payload belongs to the runtime from now on. With {@code replies} the outcome is told on
    * whichever stage knows it and only adds to that buffer; without, on the callback executor.

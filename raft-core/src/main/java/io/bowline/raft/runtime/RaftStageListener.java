@@ -14,11 +14,17 @@ final class RaftStageListener implements LoopListener {
   private final NodeRuntime node;
   private final PeerAddresses peers;
   private final NodeReports reports;
+  private final LeaderlessWatch leaderless;
 
-  RaftStageListener(NodeRuntime node, PeerAddresses peers, NodeReports reports) {
+  RaftStageListener(
+      NodeRuntime node, PeerAddresses peers, NodeReports reports, long electionTimeoutNanos) {
     this.node = node;
     this.peers = peers;
     this.reports = reports;
+    this.leaderless =
+        new LeaderlessWatch(
+            electionTimeoutNanos,
+            seconds -> reports.leaderless(seconds, peers.membership(), node::complaint));
   }
 
   @Override
@@ -86,6 +92,11 @@ final class RaftStageListener implements LoopListener {
   public void turned(long nowNanos, long applicable) {
     node.health().look(nowNanos, applicable);
     node.farewell.look(nowNanos);
+    long next =
+        leaderless.look(reports.view().leader() == null && node.removedAt().isEmpty(), nowNanos);
+    if (next != Alarm.NEVER && !peers.votes()) { // a voter has a turn at each election timeout
+      node.health().lookAgainBy(next);
+    }
   }
 
   /** durability D-e: only a restart opens the log again. */

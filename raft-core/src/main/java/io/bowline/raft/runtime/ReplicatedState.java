@@ -149,6 +149,9 @@ final class ReplicatedState {
     if (restore != null && (logBegins > index || restore.isAhead(index) || torn)) {
       need = Need.RESTORE;
     }
+    if (job != null) {
+      job.begin();
+    }
     if (held != null && job != null) {
       job.restored(held);
     }

@@ -21,6 +21,10 @@ final class SharedParts {
   final Mailbox mailbox;
   final PeerAddresses peers;
   final NodeReports reports;
+  final Traces traces;
+  final AppendTimes appendTimes;
+  final ApplyWatch applyWatch;
+  final Refusals refusals = new Refusals();
   final ClientNews news;
   final boolean beatsRarely;
   final PendingProposals pending = new PendingProposals();
@@ -48,7 +52,10 @@ final class SharedParts {
     this.admission = new Admission(config, world::nanoTime);
     this.mailbox = new Mailbox(config, admission, tail::undurableBytes);
     this.peers = new PeerAddresses(group, self, transport, foreign, initial, setup.hints());
-    this.reports = new NodeReports(group, self, transport, foreign, setup.events(), metrics);
+    this.reports = new NodeReports(setup, metrics);
+    this.traces = new Traces(setup);
+    this.appendTimes = new AppendTimes(metrics, world::nanoTime);
+    this.applyWatch = new ApplyWatch(metrics, world);
     this.beatsRarely = setup.core().beatsRarely();
     this.news = new ClientNews(group, foreign);
     this.outcomes = new Outcomes(admission);

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * the log, which hears of what takes long every ten seconds. Safe from any thread.
  */
 public final class SnapshotBoard {
-  private static final GuardedLog LOG = GuardedLog.of(SnapshotBoard.class);
+
   private static final long EVERY_NANOS = 10_000_000_000L;
 
   /** The newest snapshot; {@code tookNanos} is 0 where an earlier process took it. */
@@ -71,15 +71,16 @@ public final class SnapshotBoard {
       if (now == told && peer != null) {
         end(); // until the peer is heard again
       } else if (now == told) {
-        LOG.warn(null, what + " has stood still for 10 s", "index", index, "done", now);
+        log.warn(null, what + " has stood still for 10 s", "index", index, "done", now);
       } else {
-        LOG.info(what, "index", index, "peer", peer, "done", now, "total", total);
+        log.info(what, "index", index, "peer", peer, "done", now, "total", total);
       }
       told = now;
     }
   }
 
   private final NodeEnvironment environment;
+  private final GuardedLog log;
   private final NodeEvents events;
   private final CopyOnWriteArraySet<Work> works = new CopyOnWriteArraySet<>();
   private volatile @Nullable Newest newest;
@@ -89,6 +90,7 @@ public final class SnapshotBoard {
 
   SnapshotBoard(NodeEnvironment environment, NodeEvents events) {
     this.environment = environment;
+    this.log = environment.log(SnapshotBoard.class);
     this.events = events;
   }
 

@@ -35,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  * older one of the two that are kept.
  */
 final class SnapshotJob {
-  private static final GuardedLog LOG = GuardedLog.of(SnapshotJob.class);
 
   /** One that failed is tried again after this part of the log that lies between two. */
   private static final int RETRIES = 8;
@@ -44,6 +43,7 @@ final class SnapshotJob {
   private final Applier.Snapshots source;
   private final RaftStorage storage;
   private final NodeEnvironment environment;
+  private final GuardedLog log;
   private final Foreign foreign;
   private final Executor stage;
   private final RandomGenerator random;
@@ -52,6 +52,7 @@ final class SnapshotJob {
   private final SnapshotBoard board;
   private final Runnable compact;
   private final NodeMetrics metrics;
+  private final long foundBytes;
   private final ConcurrentLinkedQueue<Consumer<SnapshotOutcome>> asked =
       new ConcurrentLinkedQueue<>();
   private volatile boolean writing;
@@ -85,6 +86,7 @@ final class SnapshotJob {
     this.source = source;
     this.storage = storage;
     this.environment = environment;
+    this.log = environment.log(SnapshotJob.class);
     this.foreign = environment.foreign();
     this.stage = environment.executor(NodeEnvironment.Stage.STATE);
     this.random = environment.random("snapshots");
@@ -93,7 +95,13 @@ final class SnapshotJob {
     this.board = board;
     this.compact = compact;
     this.metrics = metrics;
-    this.due = interval(files.newestBytes());
+    this.foundBytes = files.newestBytes();
+    this.due = interval(foundBytes);
+  }
+
+  /** Once, at the start. */
+  void begin() {
+    metrics.set("bowline.snapshot.bytes", foundBytes);
   }
 
   /**
@@ -184,6 +192,7 @@ final class SnapshotJob {
       List<Consumer<SnapshotOutcome>> receivers) {
     long started = environment.nanoTime();
     long begun = applied;
+    Activity writes = metrics.begin(Activity.Kind.SNAPSHOT);
     SnapshotCompression compression = config.compression();
     SnapshotBoard.Work work = board.begin(Kind.TAKING, null, meta.last().index(), 0);
     SnapshotOutcome outcome;
@@ -193,6 +202,7 @@ final class SnapshotJob {
         state.writeTo(out);
       }
       writer.publish();
+      writes.end(meta.last().index(), writer.bytes());
       due = begun + interval(writer.bytes());
       noteApplied(meta.last().index(), begun);
       taken(meta, writer.bytes(), environment.nanoTime() - started);
@@ -247,7 +257,7 @@ final class SnapshotJob {
     metrics.set("bowline.snapshot.index", meta.last().index());
     metrics.set("bowline.snapshot.bytes", bytes);
     metrics.time("bowline.snapshot.seconds", nanos);
-    LOG.info("snapshot taken", "index", meta.last(), "bytes", bytes, "millis", nanos / 1_000_000);
+    log.info("snapshot taken", "index", meta.last(), "bytes", bytes, "millis", nanos / 1_000_000);
     compact.run();
   }
 

@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives a state machine and its sessions the newest snapshot that is whole (durability P6). */
 final class StateRestore {
-  private static final GuardedLog LOG = GuardedLog.of(StateRestore.class);
 
   /** While the process lacks descriptors a file is tried again, for a minute. */
   private static final int MOST_TRIES = 60;
@@ -27,6 +26,7 @@ final class StateRestore {
   private final SnapshotFiles files;
   private final Applier.Snapshots source;
   private final NodeEnvironment environment;
+  private final GuardedLog log;
   private final SnapshotThrottle pace;
   private final SnapshotBoard board;
   private final SnapshotCompression own;
@@ -46,6 +46,7 @@ final class StateRestore {
     this.files = files;
     this.source = source;
     this.environment = environment;
+    this.log = environment.log(StateRestore.class);
     this.pace = pace;
     this.board = board;
     this.own = own;
@@ -97,7 +98,7 @@ final class StateRestore {
         if (pace.isOver() || tries == MOST_TRIES) {
           throw e;
         }
-        LOG.warn(e, "a snapshot cannot be opened now: it is tried again", "at", last);
+        log.warn(e, "a snapshot cannot be opened now: it is tried again", "at", last);
         environment.pause(RETRY_NANOS);
       }
     }
@@ -127,7 +128,7 @@ final class StateRestore {
       }
       reader.state().skip(Long.MAX_VALUE); // also what the machine did not ask for must be whole
       board.restored(last.index(), reader.bytes());
-      LOG.info("state restored from a snapshot", "index", last, "bytes", reader.bytes());
+      log.info("state restored from a snapshot", "index", last, "bytes", reader.bytes());
       return new Restored(reader.meta(), sessions);
     } catch (Exception e) {
       IOException damage = reader.damage();
@@ -165,7 +166,7 @@ final class StateRestore {
   }
 
   private void damaged(EntryId last, IOException why) {
-    LOG.warn(why, "a snapshot is damaged: an older one is restored, if there is one", "at", last);
+    log.warn(why, "a snapshot is damaged: an older one is restored, if there is one", "at", last);
     files.damaged(last);
   }
 }

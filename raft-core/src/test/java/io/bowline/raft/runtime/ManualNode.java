@@ -113,6 +113,7 @@ final class ManualNode {
             new Events(),
             metrics,
             null,
+            null,
             false,
             1);
     this.runtime = new NodeRuntime(setup);

@@ -37,7 +37,8 @@ class PeerFiguresTest {
 
             @Override
             public void time(String name, long nanos) {}
-          });
+          },
+          index -> (10 - index) * 40);
 
   private static CoreStatus core(List<CoreStatus.Replication> peers) {
     NodeId self = NodeId.of("n1");
@@ -73,6 +74,7 @@ class PeerFiguresTest {
     assertThat(told)
         .containsExactly(
             "bowline.peer.lag.entries of n2 = 2",
+            "bowline.peer.lag.bytes of n2 = 80",
             "bowline.peer.inflight.bytes of n2 = 80",
             "bowline.peer.state of n2 = 2");
   }
@@ -88,6 +90,7 @@ class PeerFiguresTest {
     assertThat(told)
         .containsExactly(
             "bowline.peer.lag.entries of n2 = 0",
+            "bowline.peer.lag.bytes of n2 = 0",
             "bowline.peer.inflight.bytes of n2 = 0",
             "bowline.peer.state of n2 = 0");
   }

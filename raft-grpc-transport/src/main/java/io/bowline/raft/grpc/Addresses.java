@@ -5,7 +5,6 @@ import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
 import io.grpc.NameResolverRegistry;
-import io.grpc.Status;
 import io.grpc.StatusOr;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -126,10 +125,7 @@ final class Addresses extends NameResolverProvider {
         result.setAddressesOrError(StatusOr.fromValue(inTurn(found)));
       } else {
         String why = failure == null ? "none was found" : Bounds.text(failure);
-        result.setAddressesOrError(
-            StatusOr.fromStatus(
-                Status.UNAVAILABLE.withDescription(
-                    "no address of " + where + " is known: " + why)));
+        result.setAddressesOrError(StatusOr.fromStatus(UnresolvedNames.status(where, why)));
       }
       listener.onResult(result.build());
     }

@@ -3,23 +3,36 @@ package io.bowline.raft.grpc;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/** The pause before the next attempt: 50 ms, doubled up to 2 s, less up to half of it. */
+/** The pause before the next attempt: it doubles up to the longest one, less up to half of it. */
 final class Backoff {
   private static final long FIRST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   static final long SHORTEST_NANOS = FIRST_NANOS / 2;
   static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private long nanos = FIRST_NANOS;
+  private final long firstNanos;
+  private final long longestNanos;
+  private long nanos;
+
+  /** Of a peer: 50 ms to 2 s. */
+  Backoff() {
+    this(FIRST_NANOS, LONGEST_NANOS);
+  }
+
+  Backoff(long firstNanos, long longestNanos) {
+    this.firstNanos = firstNanos;
+    this.longestNanos = longestNanos;
+    this.nanos = firstNanos;
+  }
 
   /** The next pause. Jittered, so that nodes that lost each other at once do not dial at once. */
   synchronized long nextNanos() {
     long pause = ThreadLocalRandom.current().nextLong(nanos / 2, nanos + 1);
-    nanos = Math.min(nanos * 2, LONGEST_NANOS);
+    nanos = Math.min(nanos * 2, longestNanos);
     return pause;
   }
 
   /** The other side is there: begin anew. */
   synchronized void reset() {
-    nanos = FIRST_NANOS;
+    nanos = firstNanos;
   }
 }

@@ -21,7 +21,7 @@ final class Channels {
 
   private Channels() {}
 
-  /** A channel with one connection of its own, which callbacks share with nobody. */
+  /** A channel with one connection of its own; callbacks run on that connection's thread. */
   static ManagedChannel open(String address, int maxMessageBytes) {
     return Grpc.newChannelBuilder(Addresses.target(address), InsecureChannelCredentials.create())
         .directExecutor()

@@ -14,6 +14,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.TraceContext;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,8 +25,10 @@ import org.jspecify.annotations.Nullable;
  * the request. A group's name is written once for all requests of a batch that follow it.
  */
 final class ClientCodec {
-  /** What a request may take beside its payload: ten numbers of at most 11 bytes, a name. */
-  private static final int HEADER_BYTES = 192;
+  /**
+   * What a request may take beside its payload: ten numbers of at most 11 bytes, a name, a trace.
+   */
+  private static final int HEADER_BYTES = 224;
 
   private static final int REQUEST_TAG =
       tag(ClientBatch.REQUESTS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
@@ -46,6 +49,7 @@ final class ClientCodec {
   private static final int KEY_LOW =
       io.bowline.raft.grpc.proto.ClientRequest.SESSION_KEY_LOW_FIELD_NUMBER;
   private static final int GREET = io.bowline.raft.grpc.proto.ClientRequest.GREET_FIELD_NUMBER;
+  private static final int TRACE = io.bowline.raft.grpc.proto.ClientRequest.TRACE_FIELD_NUMBER;
   private static final int COMMAND = io.bowline.raft.grpc.proto.ClientRequest.COMMAND_FIELD_NUMBER;
   private static final int QUERY = io.bowline.raft.grpc.proto.ClientRequest.QUERY_FIELD_NUMBER;
   private static final int OPEN =
@@ -147,6 +151,8 @@ final class ClientCodec {
     }
     if (request instanceof ClientRequest.Query query) {
       length += ModeCodec.length(query.mode());
+    } else if (request instanceof ClientRequest.Command command && command.trace() != null) {
+      length += CodedOutputStream.computeMessageSize(TRACE, trace(command.trace()));
     }
     Payload payload = payload(request);
     return length
@@ -175,6 +181,9 @@ final class ClientCodec {
     }
     if (request instanceof ClientRequest.Command command) {
       WireCodec.write(out, COMMAND, command.command());
+      if (command.trace() != null) {
+        out.writeMessage(TRACE, trace(command.trace()));
+      }
     } else if (request instanceof ClientRequest.Query query) {
       WireCodec.write(out, QUERY, query.query());
       ModeCodec.write(out, query.mode());
@@ -194,6 +203,19 @@ final class ClientCodec {
     return pinned == null
         ? Greet.getDefaultInstance()
         : Greet.newBuilder().setPinned(ReplyCodec.founding(pinned)).build();
+  }
+
+  private static io.bowline.raft.grpc.proto.TraceContext trace(TraceContext trace) {
+    return io.bowline.raft.grpc.proto.TraceContext.newBuilder()
+        .setTraceHigh(trace.traceHigh())
+        .setTraceLow(trace.traceLow())
+        .setSpan(trace.span())
+        .build();
+  }
+
+  private static TraceContext trace(byte[] bytes) throws IOException {
+    var trace = io.bowline.raft.grpc.proto.TraceContext.parseFrom(bytes);
+    return new TraceContext(trace.getTraceHigh(), trace.getTraceLow(), trace.getSpan());
   }
 
   /** What is overdue has no time left; the wire knows no negative numbers. */
@@ -246,6 +268,7 @@ final class ClientCodec {
     long modeValue = 0;
     long foundingHigh = 0;
     long foundingLow = 0;
+    TraceContext trace = null;
     int kind = 0;
     Payload payload = Payload.EMPTY;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -280,6 +303,7 @@ final class ClientCodec {
         }
         case ModeCodec.FOUNDING_HIGH -> foundingHigh = in.readFixed64();
         case ModeCodec.FOUNDING_LOW -> foundingLow = in.readFixed64();
+        case TRACE -> trace = trace(in.readByteArray());
         case OPEN, CLOSE -> {
           kind = field;
           in.skipField(tag);
@@ -303,7 +327,7 @@ final class ClientCodec {
     SessionKey key = namesKey || known == null ? new SessionKey(keyHigh, keyLow) : known;
     SessionHeader header = new SessionHeader(session, key, sequence, lowestWanted);
     return switch (kind) {
-      case COMMAND -> new ClientRequest.Command(id, group, timeoutNanos, header, payload);
+      case COMMAND -> new ClientRequest.Command(id, group, timeoutNanos, header, payload, trace);
       case OPEN -> new ClientRequest.OpenSession(id, group, timeoutNanos, key);
       case GREET -> new ClientRequest.Greet(id, group, timeoutNanos, pinned);
       case CLOSE -> new ClientRequest.CloseSession(id, group, timeoutNanos, header);

@@ -88,7 +88,7 @@ final class DialAttempt extends PeerStream {
         outbox.close();
         channel.shutdownNow();
         if (!Channels.isOrderly(status)) {
-          context.warnings.warn("peer gone", link.peer(), Channels.describe(status));
+          context.warnings.warn("peer gone", link.peer(), link.groups(), Channels.describe(status));
         }
         gone();
         link.ended(DialAttempt.this);

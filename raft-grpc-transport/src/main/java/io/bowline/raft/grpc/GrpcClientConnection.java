@@ -8,7 +8,6 @@ import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Refusal;
 import io.grpc.ClientCall;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;
@@ -23,13 +22,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     implements ClientTransport.Connection, Outbox.Exit<ClientRequest> {
-  private static final int REPLY_HEADER_BYTES = 64 << 10;
+
   private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** A stream that is closed sooner says nothing of its connection. */
+  private static final long SILENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final GrpcClientTransport transport;
   private final String address;
   private final ClientTransport.Listener listener;
-  private final ManagedChannel channel;
+  private final SharedChannels.Line line;
+
   private final ClientCall<Outgoing, byte[]> call;
   private final Outbox<ClientRequest> outbox;
   private final AtomicBoolean over = new AtomicBoolean();
@@ -38,13 +41,20 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private volatile boolean open;
   private volatile int maxRequestBytes;
 
+  /** When this stream has first sent something behind the last word that came on its line. */
+  private volatile long askedNanos = System.nanoTime();
+
   GrpcClientConnection(
-      GrpcClientTransport transport, String address, ClientTransport.Listener listener) {
+      GrpcClientTransport transport,
+      String address,
+      ClientTransport.Listener listener,
+      SharedChannels.Line line) {
     this.transport = transport;
     this.address = address;
     this.listener = listener;
-    this.channel = Channels.open(address, transport.maxReplyBytes() + REPLY_HEADER_BYTES);
-    this.call = channel.newCall(Methods.dialed(Methods.CLIENT, Methods.REQUESTS), Channels.OPTIONS);
+    this.line = line;
+    this.call =
+        line.channel.newCall(Methods.dialed(Methods.CLIENT, Methods.REQUESTS), Channels.OPTIONS);
     this.outbox =
         new Outbox<>(
             transport.queueBytes(), TransportLimits.BATCH_BYTES, ClientCodec::byteLength, this);
@@ -72,18 +82,32 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   private void requireHello() {
     if (!open) {
+      retireIfSilent();
       call.cancel("no hello within 2 s", null);
+    }
+  }
+
+  /**
+   * A connection may die without a word. A stream that is given up while it waits has found that
+   * out for all, unless another one has heard the node meanwhile.
+   */
+  private void retireIfSilent() {
+    long asked = askedNanos;
+    if (line.isSilentSince(asked) && System.nanoTime() - asked >= SILENT_NANOS) {
+      transport.channels().retire(line);
     }
   }
 
   @Override
   public void onMessage(byte[] bytes) {
+    line.heard();
     try {
       ReplyCodec.Received received = ReplyCodec.decode(bytes);
       ServerHello hello = received.hello();
       if (hello != null && !open) {
         maxRequestBytes = hello.getMaxRequestBytes();
         open = true;
+        transport.channels().reached(line);
         listener.opened();
       }
       if (!received.replies().isEmpty()) {
@@ -150,6 +174,9 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   @Override
   public void transmit(List<ClientRequest> batch) {
+    if (!line.isSilentSince(askedNanos)) {
+      askedNanos = System.nanoTime();
+    }
     call.sendMessage(ClientCodec.encode(batch));
   }
 
@@ -166,11 +193,18 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    closed(Channels.describe(status));
+    String reason = Channels.describe(status);
+    if (status.getCode() == Status.Code.UNAVAILABLE && !open) {
+      transport.channels().unreachable(line, reason);
+    } else if (status.getCode() == Status.Code.UNAVAILABLE) {
+      transport.channels().retire(line);
+    }
+    closed(reason);
   }
 
   @Override
   public void close() {
+    retireIfSilent();
     boolean started;
     synchronized (call) { // a call must not be cancelled before it is started
       abandoned = true;
@@ -186,9 +220,9 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private void closed(String reason) {
     open = false;
     outbox.close();
-    channel.shutdownNow();
     transport.over(this);
     if (over.compareAndSet(false, true)) {
+      transport.channels().leave(line);
       listener.closed("the connection to " + address + " is closed: " + reason);
     }
   }

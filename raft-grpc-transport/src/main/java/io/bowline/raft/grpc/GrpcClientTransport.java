@@ -1,15 +1,21 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Problems;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The way of a {@code RaftClient} to nodes over gRPC: one connection and one stream for each
- * address.
+ * The way of a {@code RaftClient} to nodes over gRPC: one connection to each address, on which each
+ * client has a stream. Share one among all clients of a process.
  */
 public final class GrpcClientTransport implements ClientTransport {
+  private static final int REPLY_HEADER_BYTES = 64 << 10;
+
+  private final SharedChannels channels;
   private final int maxReplyBytes;
   private final long queueBytes;
   private final Timer timer = new Timer("bowline-grpc-client-timer");
@@ -19,6 +25,7 @@ public final class GrpcClientTransport implements ClientTransport {
   private GrpcClientTransport(Builder builder) {
     this.maxReplyBytes = builder.maxReplyBytes;
     this.queueBytes = builder.queueBytes;
+    this.channels = new SharedChannels(maxReplyBytes + REPLY_HEADER_BYTES);
   }
 
   /** A builder; all it holds has a default. */
@@ -42,13 +49,51 @@ public final class GrpcClientTransport implements ClientTransport {
     if (closed) {
       throw new IllegalStateException("the client transport is closed");
     }
-    GrpcClientConnection connection = new GrpcClientConnection(this, address, listener);
+    SharedChannels.Line line;
+    try {
+      line = channels.join(address);
+    } catch (SharedChannels.Paused paused) {
+      after(
+          0, () -> listener.closed(address + " is not dialled again yet: " + paused.getMessage()));
+      return new Unopened();
+    }
+    GrpcClientConnection connection = new GrpcClientConnection(this, address, listener, line);
     connections.add(connection);
     connection.dial();
     if (closed) {
       connection.close();
     }
     return connection;
+  }
+
+  /** Of an address whose pause is not over. */
+  private static final class Unopened implements Connection {
+    @Override
+    public boolean send(List<ClientRequest> batch) {
+      return false;
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  @Override
+  public @Nullable String problem(String address) {
+    try {
+      HostPort parsed = HostPort.parse("address", address);
+      if (parsed.host().chars().anyMatch(c -> c == '/' || Character.isWhitespace(c))) {
+        return "address '" + address + "' has a slash or a space in its host: write host:port";
+      }
+      return parsed.port() == 0
+          ? "address '" + address + "' has port 0: give the port that the node listens on"
+          : null;
+    } catch (IllegalArgumentException e) {
+      return e.getMessage();
+    }
+  }
+
+  SharedChannels channels() {
+    return channels;
   }
 
   int maxReplyBytes() {

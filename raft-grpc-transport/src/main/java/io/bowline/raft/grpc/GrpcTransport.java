@@ -32,7 +32,7 @@ public final class GrpcTransport implements Transport {
   private final HostPort listen;
   private final @Nullable HostPort advertised;
   private final TransportLimits limits;
-  private final RepeatedWarnings warnings = new RepeatedWarnings(log, System::nanoTime);
+
   private final Timer timer = new Timer("bowline-grpc-timer");
 
   private volatile @Nullable PeerContext context;
@@ -57,6 +57,8 @@ public final class GrpcTransport implements Transport {
     if (context != null || closed) {
       throw new IllegalStateException("a transport is started once; build another one");
     }
+    GuardedLog own = log.about(local.node(), null);
+    RepeatedWarnings warnings = new RepeatedWarnings(own, System::nanoTime);
     PeerContext started =
         new PeerContext(local, handler, limits, warnings, timer, this::seen, this::getsSnapshots);
     Rehearsal.once();
@@ -65,7 +67,7 @@ public final class GrpcTransport implements Transport {
     address = reachable(open.port());
     links = new PeerLinks(started);
     context = started;
-    log.info("listening", "node", local.node(), "address", address());
+    own.info("listening", "address", address());
   }
 
   @Override

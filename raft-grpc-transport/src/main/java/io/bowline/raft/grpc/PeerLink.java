@@ -119,7 +119,7 @@ final class PeerLink {
       }
       next.dial();
     } catch (RuntimeException | Error e) {
-      context.warnings.warn("a peer cannot be dialled", peer, Bounds.text(e.toString()));
+      context.warnings.warn("a peer cannot be dialled", peer, groups, Bounds.text(e.toString()));
       if (next == null) {
         dialAgain();
       } else {
@@ -171,6 +171,7 @@ final class PeerLink {
       context.warnings.warn(
           "a peer is not at its stored address",
           peer,
+          groups,
           peer
               + " answers at "
               + by.address()
@@ -178,7 +179,15 @@ final class PeerLink {
               + stored
               + ": change it in the membership");
     } else if (back && kind == ConnectionKind.CONTROL) {
-      log.info("peer is back", "peer", peer, "address", by.address());
+      log.about(context.local.node(), null)
+          .info(
+              "peer is back",
+              "peer",
+              peer,
+              "groups",
+              RepeatedWarnings.named(groups),
+              "address",
+              by.address());
     }
   }
 

@@ -152,7 +152,7 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
       return;
     }
     if (!refused.notServed()) {
-      context.warnings.warn("refused by a peer", name(), group + ": " + refused.reason());
+      context.warnings.warn("refused by a peer", name(), List.of(group), refused.reason());
     }
     groupRefused(link, refused.reason(), refused.notServed());
   }
@@ -224,7 +224,7 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
   }
 
   final void refuse(StreamLink link, String reason) {
-    context.warnings.warn("refused a peer", name(), link.group() + ": " + reason);
+    context.warnings.warn("refused a peer", name(), List.of(link.group()), reason);
     say(new Packet.Refused(link.group(), reason, false));
     refusedHere(link);
   }

@@ -1,15 +1,19 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.model.GroupId;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Warns of the same thing once, then at most once a minute with a count. */
 final class RepeatedWarnings {
   private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final int MAX_KINDS = 1_000;
+  private static final int MOST_NAMED = 4;
 
   private static final class Seen {
     private long loggedNanos;
@@ -35,11 +39,35 @@ final class RepeatedWarnings {
 
   /** Says what happened with whom and why, unless it was said within the last minute. */
   void warn(String event, Object peer, String reason) {
-    long suppressed = toReport(event + '\n' + peer + '\n' + reason);
-    if (suppressed < 0) {
-      return;
+    warn(event, peer, null, reason);
+  }
+
+  /** The same of what concerns those groups. */
+  void warn(String event, Object peer, @Nullable Collection<GroupId> groups, String reason) {
+    long repeated = toReport(event + '\n' + peer + '\n' + named(groups) + '\n' + reason);
+    if (repeated >= 0) {
+      log.warn(
+          null,
+          event,
+          "peer",
+          peer,
+          "groups",
+          named(groups),
+          "reason",
+          reason,
+          "repeated",
+          repeated == 0 ? null : repeated);
     }
-    log.warn(null, event, "peer", peer, "reason", reason, "repeated", suppressed);
+  }
+
+  /** The first few of them, for a host may have thousands. */
+  static @Nullable String named(@Nullable Collection<GroupId> groups) {
+    if (groups == null || groups.isEmpty()) {
+      return null;
+    }
+    int more = groups.size() - MOST_NAMED;
+    return groups.stream().sorted().limit(MOST_NAMED).toList()
+        + (more > 0 ? " and " + more + " more" : "");
   }
 
   private synchronized long toReport(String key) {

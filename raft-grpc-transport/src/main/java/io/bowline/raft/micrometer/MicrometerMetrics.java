@@ -9,12 +9,14 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 
 /**
  * Binds a host's figures to Micrometer, which must be on the class path: {@code
@@ -22,6 +24,28 @@ import java.util.concurrent.atomic.AtomicLong;
  * docs/operations/metrics.md; safe from any thread.
  */
 public final class MicrometerMetrics implements RaftMetrics {
+  /** Few and fixed, for each is a time series of each timer of each node: 100 µs to 100 s. */
+  private static final Duration[] BUCKETS =
+      LongStream.of(
+              100,
+              250,
+              500,
+              1_000,
+              2_500,
+              5_000,
+              10_000,
+              25_000,
+              50_000,
+              100_000,
+              250_000,
+              500_000,
+              1_000_000,
+              2_500_000,
+              10_000_000,
+              100_000_000)
+          .mapToObj(micros -> Duration.ofNanos(micros * 1_000))
+          .toArray(Duration[]::new);
+
   private record Node(GroupId group, NodeId node) {}
 
   private final MeterRegistry registry;
@@ -63,12 +87,15 @@ public final class MicrometerMetrics implements RaftMetrics {
   private static final class Meters implements Sink {
     private record PeerGauge(String name, NodeId peer) {}
 
+    private record Tagged(String name, String value) {}
+
     private final MeterRegistry registry;
     private final Tags tags;
     private final Runnable onClose;
     private final Map<String, AtomicLong> gauges = new ConcurrentHashMap<>();
     private final Map<PeerGauge, AtomicLong> peerGauges = new ConcurrentHashMap<>();
     private final Map<String, Counter> counters = new ConcurrentHashMap<>();
+    private final Map<Tagged, Counter> tagged = new ConcurrentHashMap<>();
     private final Map<String, Timer> timers = new ConcurrentHashMap<>();
     private final Set<Meter> registered = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
@@ -100,6 +127,7 @@ public final class MicrometerMetrics implements RaftMetrics {
       AtomicLong value = new AtomicLong();
       keep(
           Gauge.builder(name, value, AtomicLong::get)
+              .description(Descriptions.of(name))
               .tags(of)
               .strongReference(true)
               .register(registry));
@@ -109,19 +137,38 @@ public final class MicrometerMetrics implements RaftMetrics {
     @Override
     public void add(String name, long delta) {
       if (!closed) {
-        counters
-            .computeIfAbsent(name, n -> keep(Counter.builder(n).tags(tags).register(registry)))
+        counters.computeIfAbsent(name, n -> counter(n, tags)).increment((double) delta);
+      }
+    }
+
+    @Override
+    public void add(String name, String tag, String value, long delta) {
+      if (!closed) {
+        tagged
+            .computeIfAbsent(new Tagged(name, value), key -> counter(name, tags.and(tag, value)))
             .increment((double) delta);
       }
+    }
+
+    private Counter counter(String name, Tags of) {
+      return keep(
+          Counter.builder(name).description(Descriptions.of(name)).tags(of).register(registry));
     }
 
     @Override
     public void time(String name, long nanos) {
       if (!closed) {
-        timers
-            .computeIfAbsent(name, n -> keep(Timer.builder(n).tags(tags).register(registry)))
-            .record(nanos, TimeUnit.NANOSECONDS);
+        timers.computeIfAbsent(name, this::timer).record(nanos, TimeUnit.NANOSECONDS);
       }
+    }
+
+    private Timer timer(String name) {
+      return keep(
+          Timer.builder(name)
+              .description(Descriptions.of(name))
+              .serviceLevelObjectives(BUCKETS)
+              .tags(tags)
+              .register(registry));
     }
 
     private <M extends Meter> M keep(M meter) {

@@ -57,6 +57,16 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("io.micrometer..", RAFT + ".micrometer");
 
+  /** And so is OpenTelemetry. */
+  @ArchTest
+  static final ArchRule onePackageNeedsOpenTelemetry =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(RAFT + ".opentelemetry")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.opentelemetry..", RAFT + ".opentelemetry");
+
   /** The figures of a host with another transport can be bound without gRPC on the class path. */
   @ArchTest
   static final ArchRule theBinderNeedsNoGrpc =

@@ -24,6 +24,7 @@ import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.model.TermRun;
+import io.bowline.raft.model.TraceContext;
 import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
@@ -123,6 +124,7 @@ class WireGoldenTest {
         new ClientRequest.Greet(6, GROUP, 5_000, FOUNDING),
         new ClientRequest.OpenSession(1, GROUP, 5_000, KEY),
         new ClientRequest.Command(2, GROUP, 5_000, SESSION, payload),
+        new ClientRequest.Command(12, GROUP, 5_000, SESSION, payload, new TraceContext(-1, 2, 3)),
         new ClientRequest.Query(3, GroupId.of("other"), 5_000, payload),
         new ClientRequest.CloseSession(4, GROUP, 5_000, SESSION),
         new ClientRequest.Query(7, GROUP, 5_000, payload, ReadMode.lease()),

@@ -110,7 +110,11 @@ final class SealedSegments {
                 removeInBackground();
               }
             } catch (IOException e) {
-              LOG.warn(e, "an old log file cannot be removed: it is tried again");
+              LOG.warn(
+                  e,
+                  "an old log file cannot be removed: it is tried again",
+                  "directory",
+                  spares.directory());
             }
           });
     } catch (RejectedExecutionException e) {

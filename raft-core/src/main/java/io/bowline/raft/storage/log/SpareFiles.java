@@ -72,7 +72,15 @@ final class SpareFiles {
         WholeFile.deleteIfThere(disk, next);
       }
     } catch (IOException e) {
-      LOG.warn(e, "a log file that is not needed cannot be removed: the next start does it");
+      LOG.warn(
+          e,
+          "a log file that is not needed cannot be removed: the next start does it",
+          "directory",
+          directory);
     }
+  }
+
+  Path directory() {
+    return directory;
   }
 }

@@ -380,6 +380,6 @@ public final class SnapshotFiles {
   }
 
   void warn(String what, IOException cause) {
-    LOG.warn(cause, what);
+    LOG.warn(cause, what, "directory", directory);
   }
 }

@@ -147,7 +147,7 @@ final class Embedder<C, R> {
       if (!Thrown.isForeign(thrown)) {
         throw thrown;
       }
-      history.neverAsked(call); // the codec's exception comes to the caller
+      history.neverAsked(call); // memory that runs out in a codec comes to the caller
       return;
     }
     history.sent(call);

@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.network;
 import io.bowline.raft.model.CorruptFrameException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.TraceContext;
 import io.bowline.raft.testkit.network.RecordCodec.Form;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
@@ -73,8 +74,7 @@ final class Forms {
       for (int i = 0; i < components.length; i++) {
         MethodType asObjects = MethodType.methodType(Object.class, Object.class);
         accessors[i] = LOOKUP.unreflect(components[i].getAccessor()).asType(asObjects);
-        Form form = of(components[i].getGenericType());
-        forms[i] = types[i].isPrimitive() ? form : new NullableForm(form);
+        forms[i] = formOf(components[i]);
       }
       MethodHandle constructor =
           LOOKUP
@@ -84,6 +84,26 @@ final class Forms {
       return new RecordForm(accessors, forms, constructor);
     } catch (ReflectiveOperationException e) {
       throw new IllegalArgumentException(raw.getName() + " cannot be read by its components", e);
+    }
+  }
+
+  private Form formOf(RecordComponent component) {
+    if (component.getType() == TraceContext.class) {
+      return new Dropped();
+    }
+    Form form = of(component.getGenericType());
+    return component.getType().isPrimitive() ? form : new NullableForm(form);
+  }
+
+  /** Takes no room and arrives as {@code null}: whether somebody traces must not change a run. */
+  private static final class Dropped implements Form {
+    @Override
+    public void write(ByteWriter out, @Nullable Object value) {}
+
+    @Override
+    @SuppressWarnings("NullAway") // as in NullableForm
+    public Object read(ByteReader in) {
+      return null;
     }
   }
 

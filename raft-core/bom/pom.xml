@@ -1,0 +1,28 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <!-- no parent: who imports this would get the versions that Bowline is built and tested with -->
+  <groupId>io.bowline</groupId>
+  <artifactId>bowline-bom</artifactId>
+  <version>0.1.0-SNAPSHOT</version>
+  <packaging>pom</packaging>
+  <name>Bowline :: BOM</name>
+  <description>The artifacts of Bowline at one version.</description>
+  <licenses><license><name>Apache-2.0</name><url>https://www.apache.org/licenses/LICENSE-2.0.txt</url></license></licenses>
+  <url>https://bowline.io</url>
+  <developers><developer><name>The Bowline authors</name></developer></developers>
+  <scm><url>https://github.com/bowline-raft/bowline</url><connection>scm:git:https://github.com/bowline-raft/bowline.git</connection></scm>
+  <dependencyManagement><dependencies>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-core</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-testkit</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
+  </dependencies></dependencyManagement>
+  <!-- for goals that are run on the whole reactor -->
+  <build><pluginManagement><plugins>
+    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
+    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+    <plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.11.0</version></plugin>
+  </plugins></pluginManagement></build>
+</project>

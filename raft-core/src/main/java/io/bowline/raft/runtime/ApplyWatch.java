@@ -1,0 +1,79 @@
+package io.bowline.raft.runtime;
+
+import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.model.EntryBatch;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Times the batches of a state machine, and says in the log what its owner should know. Apply
+ * stage.
+ */
+final class ApplyWatch {
+  private static final long SLOW_NANOS = 500_000_000L;
+  private static final long TOLD_AGAIN_NANOS = 60_000_000_000L;
+
+  private final NodeMetrics metrics;
+  private final Foreign foreign;
+  private final GuardedLog log;
+  private Activity applies = Activity.NONE;
+  private long beganNanos;
+  private long toldNanos;
+  private boolean hasTold;
+  private long untold;
+
+  ApplyWatch(NodeMetrics metrics, NodeWorld world) {
+    this.metrics = metrics;
+    this.foreign = world.foreign();
+    this.log = world.log(ApplyWatch.class);
+  }
+
+  /** The state machine is called. */
+  void begins(long nowNanos) {
+    beganNanos = nowNanos;
+    applies = metrics.begin(Activity.Kind.APPLY);
+  }
+
+  /** It has come back; nobody was told yet. */
+  void ended(
+      EntryBatch batch, ApplyCursor cursor, @Nullable Proposal @Nullable [] owners, long nowNanos) {
+    applies.end(batch.lastIndex(), batch.count());
+    long took = nowNanos - beganNanos;
+    metrics.time("bowline.apply.seconds", took);
+    if (took >= SLOW_NANOS) {
+      slow(batch, took, nowNanos);
+    }
+    Throwable threw = cursor.unencodable();
+    if (threw != null) {
+      foreign.tell("a reply does not encode: its caller is told Unknown", threw);
+    }
+    if (owners != null) {
+      for (Proposal owner : owners) {
+        if (owner != null && owner.trace != null) {
+          owner.trace.applied(beganNanos, nowNanos);
+        }
+      }
+    }
+  }
+
+  /** Once, and then once a minute with the number of those between. */
+  private void slow(EntryBatch batch, long took, long nowNanos) {
+    if (hasTold && nowNanos - toldNanos < TOLD_AGAIN_NANOS) {
+      untold++;
+      return;
+    }
+    log.warn(
+        null,
+        "apply took "
+            + took / 1_000_000
+            + " ms for the entries "
+            + batch.firstIndex()
+            + " to "
+            + batch.lastIndex()
+            + ": all calls wait behind it; see docs/operations/stalled.md",
+        "more",
+        untold == 0 ? null : untold);
+    hasTold = true;
+    toldNanos = nowNanos;
+    untold = 0;
+  }
+}

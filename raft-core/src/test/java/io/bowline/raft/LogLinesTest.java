@@ -1,0 +1,128 @@
+package io.bowline.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Refusal;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a node says of its life, to somebody whose log prints the message alone. */
+class LogLinesTest {
+  @TempDir Path directory;
+  private final Logged log = new Logged();
+  private ThreeHosts hosts;
+
+  @BeforeEach
+  void open() throws RaftException {
+    hosts = new ThreeHosts(directory, (id, host) -> {});
+    hosts.commit("first");
+    hosts.assertEqual();
+  }
+
+  @AfterEach
+  void close() {
+    hosts.close();
+    log.close();
+  }
+
+  @Test
+  void nodeGroupAndTermStandInTheMessageAndInTheKeyValues() {
+    NodeId leader = hosts.leader();
+
+    assertThat(log.awaited("role=LEADER, leader=" + leader))
+        .matches("INFO node " + leader + ", group g, term [1-9]\\d*: role changed .*");
+    assertThat(log.events)
+        .filteredOn(event -> event.getFormattedMessage().contains("role changed"))
+        .isNotEmpty()
+        .allSatisfy(
+            event ->
+                assertThat(event.getKeyValuePairs())
+                    .extracting(pair -> pair.key)
+                    .contains("node", "group", "term", "role"));
+  }
+
+  @Test
+  void aNodeSaysThatItStartedStoppedAndResumed() throws RaftException {
+    NodeId id = hosts.follower();
+
+    hosts.close(id);
+    hosts.open(id, new BentMachine());
+
+    List<String> lines = log.lines("node " + id + ", group g, term ");
+    assertThat(lines)
+        .anyMatch(
+            line ->
+                line.contains(
+                    "term 0: started (members=[n1 VOTER local:1, n2 VOTER local:2, n3 VOTER local:3], log=empty behind 0"));
+    assertThat(lines).anyMatch(line -> line.matches(".*: stopped \\(applied=[1-9]\\d*\\)"));
+    assertThat(lines)
+        .anyMatch(
+            line ->
+                line.matches(".*term [1-9]\\d*: resumed .*log=1 to [1-9].*segmentsRead=[1-9].*"));
+  }
+
+  @Test
+  void aNodeWithoutALeaderSaysWhoIsMissingAndWhoDoesNotCount() throws Exception {
+    NodeId lost = NodeId.of("n3");
+    hosts.close(lost);
+    hosts.close(NodeId.of("n2"));
+    Files.move(directory.resolve("n3"), directory.resolve("lost"));
+    hosts.open(lost, new BentMachine());
+
+    assertThat(log.awaited("no leader for"))
+        .startsWith("WARN node n1, group g, term ")
+        .contains(
+            ": no leader for 5 s: n2 cannot be reached at local:2",
+            "n3 does not count: it answers with directory");
+    assertThat(log.lines("if its disk was lost"))
+        .filteredOn(line -> line.contains("node n1"))
+        .hasSize(1);
+  }
+
+  @Test
+  void aSlowApplyIsToldOnceAMinute() {
+    NodeId leader = hosts.leader();
+    hosts
+        .machine(leader)
+        .bend("apply slow", () -> await().pollDelay(Duration.ofMillis(600)).until(() -> true));
+
+    hosts.commit("slow");
+    hosts.commit("slow");
+
+    assertThat(log.lines("apply took"))
+        .singleElement()
+        .asString()
+        .matches(
+            "WARN node " + leader + ", group g, term \\d+: apply took \\d+ ms for the entries .*");
+  }
+
+  @Test
+  void aHaltedNodeRefusesWithWhyAndSinceWhen() {
+    NodeId id = hosts.follower();
+    hosts
+        .machine(id)
+        .bend(
+            "apply bad",
+            () -> {
+              throw new IllegalStateException("no such account");
+            });
+
+    hosts.commit("bad");
+    log.awaited("node halted");
+
+    assertThat(OneNode.refused(hosts.node(id).propose("next")))
+        .isInstanceOfSatisfying(
+            Refusal.Closed.class,
+            closed ->
+                assertThat(closed.detail())
+                    .matches("node " + id + " of group g halted \\d+ s ago: .*no such account.*"));
+  }
+}

@@ -1,0 +1,51 @@
+package io.bowline.raft;
+
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The messages of the library while it is open, as a pattern of {@code %level %msg} prints them.
+ */
+final class Logged extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+  private final Logger logger = (Logger) LoggerFactory.getLogger("io.bowline");
+  final List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
+
+  Logged() {
+    start();
+    logger.addAppender(this);
+  }
+
+  @Override
+  protected void append(ILoggingEvent event) {
+    events.add(event);
+  }
+
+  /** Those that hold that text. */
+  List<String> lines(String text) {
+    return events.stream()
+        .map(event -> event.getLevel() + " " + event.getFormattedMessage())
+        .filter(line -> line.contains(text))
+        .toList();
+  }
+
+  /** The first one that does, when it has come. */
+  String awaited(String text) {
+    return await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> lines(text), found -> !found.isEmpty())
+        .get(0);
+  }
+
+  @Override
+  public void close() {
+    logger.detachAppender(this);
+    stop();
+  }
+}

@@ -1,0 +1,65 @@
+package io.bowline.raft.micrometer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The figures that the library tells, their help texts, their page, and the queries that ship,
+ * agree.
+ */
+class MetricsPageTest {
+  private static final Path OPERATIONS = Path.of("..", "docs", "operations");
+
+  private static Stream<String> found(String regex, Path file) {
+    try {
+      return Pattern.compile(regex)
+          .matcher(Files.readString(file))
+          .results()
+          .map(match -> match.group(1));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void eachFigureOfTheRuntimeHasADescription() throws IOException {
+    try (Stream<Path> sources =
+        Files.list(Path.of("..", "raft-core/src/main/java/io/bowline/raft/runtime"))) {
+      assertThat(sources.flatMap(file -> found("\"(bowline\\.[a-z.]+)\"", file)))
+          .hasSameElementsAs(Descriptions.BY_NAME.keySet());
+    }
+  }
+
+  @Test
+  void thePageHasARowForEach() {
+    List<String> rows =
+        found("(?m)^\\| (`bowline\\.[a-z.]+` .*) \\|$", OPERATIONS.resolve("metrics.md")).toList();
+
+    assertThat(rows).hasSameSizeAs(Descriptions.BY_NAME.keySet());
+    Descriptions.BY_NAME.forEach(
+        (name, text) ->
+            assertThat(rows)
+                .anyMatch(row -> row.startsWith("`" + name + "`") && row.endsWith(text)));
+  }
+
+  @Test
+  void theDashboardAsksWhatThePageLists() {
+    List<String> listed =
+        found("(?m)^\\| [^|`]+ \\| `([^`]*bowline_[^`]+)` \\|$", OPERATIONS.resolve("metrics.md"))
+            .toList();
+
+    assertThat(
+            found("\"expr\": \"(.*)\",", OPERATIONS.resolve("dashboard.json"))
+                .map(query -> query.replace("\\\"", "\"")))
+        .isNotEmpty()
+        .isSubsetOf(listed);
+  }
+}
