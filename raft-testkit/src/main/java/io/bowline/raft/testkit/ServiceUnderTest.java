@@ -114,7 +114,29 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
       S initial,
       BiFunction<? super S, ? super C, ? extends S> change,
       BiFunction<? super S, ? super C, ? extends R> answer) {
-    return explainedBy(new SmallModel<>(initial, change, answer));
+    Answer<S, C, R> behind = (before, after, asked) -> answer.apply(after, asked);
+    return explainedBy(initial, change, behind);
+  }
+
+  /** The same where a reply tells of the state before, as that of a compare-and-set does. */
+  public <S> ServiceUnderTest<C, R, M> explainedBy(
+      S initial,
+      BiFunction<? super S, ? super C, ? extends S> change,
+      Answer<? super S, ? super C, ? extends R> answer) {
+    return explainedBy(new SmallModel<S, C, R>(initial, change, answer));
+  }
+
+  /**
+   * The reply of a model.
+   *
+   * @param <S> its state
+   * @param <C> the commands and queries
+   * @param <R> the replies
+   */
+  @FunctionalInterface
+  public interface Answer<S, C, R> {
+    /** To what was asked between those two states; of a query they are the same. */
+    R of(S before, S after, C asked);
   }
 
   /** What must hold of answers and replicas when everything has come to rest. */

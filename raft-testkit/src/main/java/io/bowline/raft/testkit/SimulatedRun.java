@@ -53,6 +53,9 @@ public final class SimulatedRun {
   /** Of an application of which nothing is known: the default of a node. */
   private static final int ANY_COMMAND_BYTES = 4 << 20;
 
+  /** Mostly what people run, and now and then each other size. */
+  private static final int[] SIZES = {1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5, 5, 5, 6, 7, 7};
+
   private final RunPlan plan;
   private final Served<?, ?> served;
   private final Simulation simulation;
@@ -93,7 +96,7 @@ public final class SimulatedRun {
     this.served = served;
     this.simulation = new Simulation(plan.seed(), text);
     simulation.observe(observer);
-    int drawn = voters(simulation.random("voters"));
+    int drawn = SIZES[simulation.random("voters").nextInt(SIZES.length)];
     int nodes = plan.nodes() == 0 ? drawn : plan.nodes();
     int commandBytes = served instanceof Ledger ? Ledger.MOST_BYTES : ANY_COMMAND_BYTES;
     ClusterSettings founders =
@@ -109,10 +112,9 @@ public final class SimulatedRun {
     cluster.operators().checks().knowsAllWishes();
   }
 
-  /** Mostly what people run, and now and then each other size. */
-  private static int voters(Prng random) {
-    int[] sizes = {1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5, 5, 5, 6, 7, 7};
-    return sizes[random.nextInt(sizes.length)];
+  /** Of all replies and states so far: equal in two runs of a plan, if the plan alone decides. */
+  public long appliedHash() {
+    return cluster.ghost().appliedHash();
   }
 
   Simulation simulation() {
@@ -163,7 +165,7 @@ public final class SimulatedRun {
   void play() {
     Duration length = length();
     nemesis.begin(length); // the late starters are known before any node starts
-    cluster.start();
+    simulation.run(cluster::start);
     simulation.run(length);
     nemesis.stop();
     heal(simulation.random("ending"));

@@ -6,25 +6,11 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** A model of one value: see {@link ServiceUnderTest#explainedBy}. */
-final class SmallModel<S, C, R> implements Model<S, Request<C>, R> {
-  private final S initial;
-  private final BiFunction<? super S, ? super C, ? extends S> change;
-  private final BiFunction<? super S, ? super C, ? extends R> answer;
-
-  SmallModel(
-      S initial,
-      BiFunction<? super S, ? super C, ? extends S> change,
-      BiFunction<? super S, ? super C, ? extends R> answer) {
-    this.initial = initial;
-    this.change = change;
-    this.answer = answer;
-  }
-
-  @Override
-  public S initial() {
-    return initial;
-  }
-
+record SmallModel<S, C, R>(
+    S initial,
+    BiFunction<? super S, ? super C, ? extends S> change,
+    ServiceUnderTest.Answer<? super S, ? super C, ? extends R> answer)
+    implements Model<S, Request<C>, R> {
   @Override
   public boolean isRead(Request<C> request) {
     return request.query();
@@ -32,8 +18,17 @@ final class SmallModel<S, C, R> implements Model<S, Request<C>, R> {
 
   @Override
   public @Nullable S step(S state, Request<C> request, @Nullable R output) {
-    S after = request.query() ? state : change.apply(state, request.value());
-    boolean possible = output == null || output.equals(answer.apply(after, request.value()));
+    S after = after(state, request);
+    boolean possible = output == null || output.equals(answer.of(state, after, request.value()));
     return possible ? after : null;
+  }
+
+  @Override
+  public R expected(S state, Request<C> request) {
+    return answer.of(state, after(state, request), request.value());
+  }
+
+  private S after(S state, Request<C> request) {
+    return request.query() ? state : change.apply(state, request.value());
   }
 }

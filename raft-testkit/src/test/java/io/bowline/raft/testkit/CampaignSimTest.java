@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import io.bowline.raft.testkit.checks.History;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -90,6 +91,9 @@ class CampaignSimTest {
     }
 
     assertThat(first.length()).isGreaterThan(10_000);
+    List<String> again = second.toString().lines().toList();
+    Iterator<String> lines = again.iterator();
+    first.toString().lines().forEach(line -> assertThat(lines.next()).isEqualTo(line));
     assertThat(first.compareTo(second)).isZero();
   }
 }

@@ -30,8 +30,8 @@ class RoomsTest {
           "faults",
           "",
           "picture",
-          "jqwik",
           "campaign",
+          "jqwik",
           "junit");
 
   private static final JavaClasses CLASSES =

@@ -7,6 +7,8 @@ import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,9 @@ public final class GhostLog<C, R> implements SessionModel.Replies {
     }
   }
 
+  /** So many are kept as they are, for the text of a failure. */
+  private static final int MOST_REPLIES = 4096;
+
   private final Simulation simulation;
   private final Served<C, R> application;
   private final @Nullable Oracle<?, C, R> oracle;
@@ -39,10 +44,13 @@ public final class GhostLog<C, R> implements SessionModel.Replies {
   private long[] kept = new long[1024]; // length and hash of each reply
   private long[] indexBySerial = new long[1024];
   private long[] refused = new long[1024];
+  private long[] firstSlots = new long[1024];
+  private final Map<Long, R> newestReplies = new LinkedHashMap<>();
   private long lastIndex;
   private int longestReply;
   private long lastTime;
   private long effective;
+  private long appliedHash;
 
   GhostLog(Simulation simulation, Served<C, R> application) {
     this.simulation = simulation;
@@ -70,6 +78,11 @@ public final class GhostLog<C, R> implements SessionModel.Replies {
     return longestReply;
   }
 
+  /** Of each reply and each hash of a state that a node has had so far. */
+  public long appliedHash() {
+    return appliedHash;
+  }
+
   /** How many commands took effect. */
   public long effective() {
     return effective;
@@ -84,11 +97,13 @@ public final class GhostLog<C, R> implements SessionModel.Replies {
     int at = (int) index;
     byte[] encoded = encoded(reply);
     long checksum = simulation.checksum(encoded);
+    appliedHash = Prng.mix(Prng.mix(appliedHash * 31 + checksum) + applied.state());
     if (entries[at] == 0) {
       first(applied, command, reply);
       entries[at] = applied.entry();
       states[at] = applied.state();
       replies[at] = checksum;
+      remember(slot, index, reply);
       kept = grown(kept, index);
       int hash = Payload.of(encoded).hashCode();
       kept[at] = (long) encoded.length << Integer.SIZE | (hash & 0xffffffffL);
@@ -102,13 +117,48 @@ public final class GhostLog<C, R> implements SessionModel.Replies {
     if (states[at] != applied.state()) {
       throw simulation.failure(
           "STATE_MACHINE_EQUALITY",
-          name(slot) + " has another state after " + index + told(command));
+          name(slot)
+              + " has another state after "
+              + index
+              + told(command)
+              + "; its hash is "
+              + applied.state()
+              + " and it replied "
+              + reply
+              + ", where "
+              + firstAt(index)
+              + " with the hash "
+              + states[at]);
     }
     if (replies[at] != checksum) {
       throw simulation.failure(
           "STATE_MACHINE_EQUALITY",
-          name(slot) + " replied " + reply + " at " + index + told(command));
+          name(slot)
+              + " replied "
+              + reply
+              + " at "
+              + index
+              + told(command)
+              + "; "
+              + firstAt(index));
     }
+  }
+
+  private void remember(int slot, long index, R reply) {
+    firstSlots = grown(firstSlots, index);
+    firstSlots[(int) index] = slot;
+    newestReplies.put(index, reply);
+    if (newestReplies.size() > MOST_REPLIES) {
+      newestReplies.remove(newestReplies.keySet().iterator().next());
+    }
+  }
+
+  /** Of the node that has applied that entry first. */
+  private String firstAt(long index) {
+    R reply = newestReplies.get(index);
+    return name((int) firstSlots[(int) index])
+        + " had replied "
+        + (reply == null ? "long before" : reply);
   }
 
   /** A node begins with the state of a snapshot: it is the one that others had there. */
@@ -150,7 +200,15 @@ public final class GhostLog<C, R> implements SessionModel.Replies {
     lastTime = applied.timeNanos();
     indexBySerial[serial] = index;
     if (oracle != null && !oracle.applied(index, new Request<>(command, false), reply)) {
-      throw simulation.failure("MODEL", command + " at " + index + " was answered " + reply);
+      throw simulation.failure(
+          "MODEL",
+          command
+              + " at "
+              + index
+              + " was answered "
+              + reply
+              + "; before it "
+              + oracle.describe(index - 1, new Request<>(command, false)));
     }
     lastIndex = Math.max(lastIndex, index);
     effective++;
@@ -193,6 +251,13 @@ public final class GhostLog<C, R> implements SessionModel.Replies {
   /** Whether a query may be answered so, as of that index. */
   boolean mayAnswer(long index, C query, R reply) {
     return oracle == null || oracle.mayAnswer(index, new Request<>(query, true), reply);
+  }
+
+  /** Why not. */
+  String whyNot(long index, C query) {
+    return oracle == null
+        ? "there is no model"
+        : oracle.describe(index, new Request<>(query, true));
   }
 
   private static long[] grown(long[] array, long index) {

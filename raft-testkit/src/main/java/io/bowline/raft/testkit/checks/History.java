@@ -300,9 +300,9 @@ public final class History<C, R> {
       calm.ended(call.slot, call.isQuery(), call.invoked, outcome);
     }
     if (outcome instanceof Outcome.Committed<R> done) {
-      end(call, State.COMMITTED);
       call.index = done.index();
       call.reply = done.reply();
+      end(call, State.COMMITTED);
       order.require(call, done);
 
     } else if (outcome instanceof Outcome.NotCommitted<R> not) {
@@ -327,7 +327,8 @@ public final class History<C, R> {
     underWay.ended(call.bytes);
     if (simulation.isObserved()) {
       String text = call.request.toString();
-      simulation.observer().call(call.invoked, call.returned, call.slot, text, state.name());
+      String outcome = state + (call.reply == null ? "" : " at " + call.index + ": " + call.reply);
+      simulation.observer().call(call.invoked, call.returned, call.slot, text, outcome);
     }
     counted += state == State.COMMITTED && !call.mayBeStale && call.serial > countedFrom ? 1 : 0;
     Marks marks = simulation.marks();

@@ -127,7 +127,12 @@ final class IndexOrder<C, R> {
     }
     if (!ghost.mayAnswer(done.index(), query.value(), done.reply())) {
       throw simulation.failure(
-          "LINEARIZABLE", query + " was answered " + done + ", which is not the state there");
+          "LINEARIZABLE",
+          query
+              + " was answered "
+              + done
+              + ", which is not the state there: "
+              + ghost.whyNot(done.index(), query.value()));
     }
   }
 

@@ -38,6 +38,12 @@ public final class WatchedStorage implements RaftStorage {
   /** The same of a place that is not open yet. */
   public static StorageProvider provider(StorageProvider place, StorageChecks checks) {
     return new StorageProvider() {
+      /** It stands in the log, and so in the trace. */
+      @Override
+      public String toString() {
+        return "its simulated disk";
+      }
+
       @Override
       public boolean exists() throws StorageException {
         return place.exists();

@@ -2,12 +2,11 @@ package io.bowline.raft.testkit.junit;
 
 import io.bowline.raft.testkit.Application;
 import io.bowline.raft.testkit.RunPlan;
-import io.bowline.raft.testkit.RunReport;
-import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.campaign.CampaignFailure;
+import io.bowline.raft.testkit.campaign.Drawing;
+import io.bowline.raft.testkit.campaign.Repetition;
 import io.bowline.raft.testkit.campaign.Shrinker;
 import io.bowline.raft.testkit.faults.FaultSchedule;
-import io.bowline.raft.testkit.picture.RunPicture;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
@@ -47,6 +46,9 @@ final class Failure {
     String what =
         check.equals(UNCAUGHT) ? UNCAUGHT + ": " + seen : String.valueOf(seen.getMessage());
     CampaignFailure found = new CampaignFailure(plan, check, step, what);
+    if (!Repetition.holds(found, application)) {
+      return new Told(Repetition.DOES_NOT_REPEAT + "\nthis time " + what, seen);
+    }
     StringBuilder text = new StringBuilder(what).append('\n').append(replay(plan.seed()));
     RunPlan shown = plan;
     if (mostReplays > 0) {
@@ -114,22 +116,8 @@ final class Failure {
   }
 
   private String draw(RunPlan plan, Application<?, ?> application) {
-    String name = type.getSimpleName() + "." + test.getName();
-    Path file =
-        Path.of(
-            System.getProperty("bowline.pictures", "target/sim"),
-            String.format(Locale.ROOT, "%s-%X.html", name, plan.seed()));
-    RunPicture picture =
-        new RunPicture(
-            plan.nodes() == 0 ? RunPlan.MAX_NODES : plan.nodes(),
-            plan.clients() == 0 ? RunPlan.MAX_CLIENTS : plan.clients());
     try {
-      RunReport unused = new SimulatedRun(plan, picture, application).run();
-    } catch (RuntimeException | AssertionError thrown) {
-      // a run that throws is drawn as far as it came
-    }
-    try {
-      picture.write(file, String.format(Locale.ROOT, "%s, seed 0x%X", name, plan.seed()));
+      Path file = Drawing.of(type.getSimpleName() + "." + test.getName(), plan, application);
       return BuildCommand.here().shown(file).toString();
     } catch (IOException e) {
       return "not written: " + e;

@@ -35,6 +35,15 @@ public interface Model<S, I, O> {
   @Nullable S step(S state, I input, @Nullable O output);
 
   /**
+   * For the text of a failure: what would have been answered.
+   *
+   * @return by default {@code null}: it cannot say
+   */
+  default @Nullable O expected(S state, I input) {
+    return null;
+  }
+
+  /**
    * Whether it changes nothing, in no state: if nobody knows its answer, it says nothing.
    *
    * @return by default false, which is always right and sometimes slow

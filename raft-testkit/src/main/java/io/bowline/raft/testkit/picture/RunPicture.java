@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,8 @@ public final class RunPicture implements RunObserver {
   /** So many messages are kept unless another number is asked for. */
   public static final int DEFAULT_MESSAGES = 60_000;
 
+  private static final int MOST_LINES = 2_000;
+
   private static final String[] SCRIPTS = {"model.js", "layout.js", "draw.js", "input.js"};
 
   private int nodes;
@@ -36,6 +39,7 @@ public final class RunPicture implements RunObserver {
   private final Map<String, Integer> types = new LinkedHashMap<>();
   private final Json faults = new Json();
   private final Json calls = new Json();
+  private final ArrayDeque<String> lines = new ArrayDeque<>();
   private long dropped;
   private long begin;
   private long end;
@@ -195,6 +199,14 @@ public final class RunPicture implements RunObserver {
   }
 
   @Override
+  public void logged(long atNanos, String level, String text) {
+    lines.add(String.format(Locale.ROOT, "%10.6f %-5s %s", atNanos / 1e9, level, text));
+    if (lines.size() > MOST_LINES) {
+      lines.remove();
+    }
+  }
+
+  @Override
   public void failed(SimulationFailure seen) {
     failure = seen;
   }
@@ -277,6 +289,7 @@ public final class RunPicture implements RunObserver {
         + (",\"types\":" + kinds)
         + (",\"faults\":" + faults)
         + (",\"calls\":" + calls)
+        + (",\"log\":" + Json.text(String.join("\n", lines)))
         + (",\"failure\":" + failureText())
         + laneRows()
         + (",\"messages\":" + messages)

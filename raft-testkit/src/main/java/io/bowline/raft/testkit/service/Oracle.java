@@ -52,6 +52,15 @@ public final class Oracle<S, C, R> {
     return model.step(stateAt(model.key(query), index), query, reply) != null;
   }
 
+  /** For a failure: the model's state as of that index, and what it answers there. */
+  public String describe(long index, Request<C> request) {
+    S state = stateAt(model.key(request), index);
+    R expected = model.expected(state, request);
+    return "the model has the state "
+        + state
+        + (expected == null ? "" : " and answers " + expected);
+  }
+
   /** The state of a key after all entries up to that index. */
   S stateAt(Object key, long index) {
     List<Version<S>> versions = keys.getOrDefault(key, List.of());

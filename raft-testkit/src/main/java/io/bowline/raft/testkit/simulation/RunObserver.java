@@ -51,6 +51,9 @@ public interface RunObserver {
   /** A call of a client, or of a node's embedder, has ended. */
   default void call(long fromNanos, long toNanos, int client, String text, String outcome) {}
 
+  /** A node or a client has written a line to its log; the host's own log gets none of them. */
+  default void logged(long atNanos, String level, String text) {}
+
   /** A check has seen what must not be; the run ends. */
   default void failed(SimulationFailure failure) {}
 }

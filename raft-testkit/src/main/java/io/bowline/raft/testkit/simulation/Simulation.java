@@ -1,9 +1,11 @@
 package io.bowline.raft.testkit.simulation;
 
+import io.bowline.raft.logging.GuardedLog;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,8 @@ public final class Simulation {
   private @Nullable SimulationFailure failure;
   private boolean mustBeClean;
   private int atOnce;
+  private final GuardedLog.Diversion log = this::logged;
+  private boolean isInside;
 
   /** The run of that seed. */
   public Simulation(long seed) {
@@ -176,7 +180,7 @@ public final class Simulation {
   private void step(Event event) {
     trace.event(event);
     counts.event(event);
-    event.happen();
+    inside(event::happen);
     if (mustBeClean) {
       requireCleanThread(event);
     }
@@ -185,6 +189,30 @@ public final class Simulation {
     }
     if (failure != null) {
       throw failure;
+    }
+  }
+
+  /** What is logged meanwhile belongs to this run. */
+  private void inside(Runnable code) {
+    if (isInside) {
+      code.run();
+      return;
+    }
+    GuardedLog.Diversion before = GuardedLog.divert(log);
+    isInside = true;
+    try {
+      code.run();
+    } finally {
+      isInside = false;
+      GuardedLog.divert(before);
+    }
+  }
+
+  private void logged(String level, Supplier<String> text) {
+    if (trace.isWritten() || isObserved()) {
+      String line = text.get();
+      trace.line(now, -1, level + " " + line);
+      observer.logged(now, level, line);
     }
   }
 
@@ -203,7 +231,7 @@ public final class Simulation {
   /** Runs code of a process; its death unwinds to here, and nothing of foreign code does. */
   public void run(Runnable code) {
     try {
-      code.run();
+      inside(code);
     } catch (ProcessDied died) {
       trace.line(now, -1, "unwound");
     } catch (Exception | Error thrown) {

@@ -220,3 +220,4 @@ function begin() {
 }
 
 begin();
+document.querySelector('#log pre').textContent = run.log;

@@ -13,6 +13,8 @@ import io.bowline.raft.testkit.simulation.RunObserver;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
@@ -48,6 +50,53 @@ final class ShrinkingExamples {
     @Override
     public Long query(Long query) {
       return query;
+    }
+  }
+
+  /** The model takes commands above 4 for wrongly answered; {@code hash} stands for the state. */
+  private static void runEchoes(List<Long> commands, LongSupplier hash) {
+    RunPlan plan =
+        RunPlan.of(1)
+            .withNodes(1)
+            .withClients(1)
+            .withLength(Duration.ofSeconds(2))
+            .withMaxOperations(commands.size())
+            .withSchedule(FaultSchedule.none());
+    RaftProperty.run(
+        plan,
+        ServiceUnderTest.of(Starts::new, Codec.int64(), Codec.int64())
+            .asking(commands)
+            .hashedBy(any -> hash.getAsLong())
+            .explainedBy(0L, (last, asked) -> asked, (last, asked) -> Math.min(asked, 4L)));
+  }
+
+  @Pictured
+  static class Drawn {
+    @Property(seed = "1")
+    void echoes(@ForAll("commands") List<Long> commands) {
+      runEchoes(commands, () -> 0);
+    }
+
+    @Provide
+    Arbitrary<List<Long>> commands() {
+      return RaftArbitraries.commands(Arbitraries.longs().between(1, 9));
+    }
+  }
+
+  static class Dicing {
+    static final AtomicLong OUTSIDE = new AtomicLong();
+    static final AtomicInteger TRIES = new AtomicInteger();
+
+    @Pictured
+    @Property(seed = "1")
+    void echoes(@ForAll("large") long command) {
+      TRIES.incrementAndGet();
+      runEchoes(List.of(command), OUTSIDE::incrementAndGet);
+    }
+
+    @Provide
+    Arbitrary<Long> large() {
+      return Arbitraries.longs().between(5, 1_000_000).withoutEdgeCases();
     }
   }
 

@@ -3,6 +3,10 @@ package io.bowline.raft.testkit.jqwik;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.testkit.Launched;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** What a failing property ends with. */
@@ -20,5 +24,24 @@ class ShrinkingTest {
 
     // at 0 s the process has no state machine yet: who is not founded makes none
     assertThat(failed.message()).isEqualTo("0.001s for 0.1s Crash node=n1\ncommands [1]");
+  }
+
+  @Test
+  void aFailureNamesThePictureOfWhatIsLeft() throws IOException {
+    List<String> lines = Launched.run(ShrinkingExamples.Drawn.class).message().lines().toList();
+
+    assertThat(lines.get(0)).startsWith("MODEL broken").contains("was answered 5");
+    assertThat(lines.get(1)).startsWith("picture ").endsWith("Drawn.echoes-1.html");
+    assertThat(Files.readString(Path.of(lines.get(1).substring("picture ".length()).strip())))
+        .contains("was answered 5");
+  }
+
+  @Test
+  void aRunThatDoesNotRepeatIsNotShrunk() {
+    ShrinkingExamples.Dicing.TRIES.set(0);
+
+    assertThat(Launched.run(ShrinkingExamples.Dicing.class).message())
+        .startsWith("the same plan does not repeat");
+    assertThat(ShrinkingExamples.Dicing.TRIES).hasValue(1);
   }
 }

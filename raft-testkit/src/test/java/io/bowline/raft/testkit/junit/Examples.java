@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /** Tests that {@link SimTestTest} runs; some of them fail, so no build finds them by their name. */
@@ -29,6 +30,36 @@ final class Examples {
     @SimTest(seeds = 2, nodes = 1, seconds = 1)
     void nobodyAsks(SimCluster cluster) {
       assertThat(cluster.run(Bank.service(Bank::new)).operations()).as("asked").isZero();
+    }
+  }
+
+  /** Its replies come from outside the run. */
+  static class Dicing {
+    private static final AtomicLong OUTSIDE = new AtomicLong();
+
+    @SimTest(seeds = 2, nodes = 3, seconds = 3)
+    void replicasAgree(SimCluster cluster) {
+      cluster.run(
+          Bank.service(
+                  () ->
+                      new Bank() {
+                        @Override
+                        long credit(long amount) {
+                          return amount + OUTSIDE.incrementAndGet();
+                        }
+                      })
+              .holding(any -> {}));
+    }
+  }
+
+  static class Modelled {
+    @SimTest(seeds = 1, firstSeed = 0x40, nodes = 3, seconds = 3, shrinking = 0)
+    void eachReplyIsTheSumBeforeAndTheAmount(SimCluster cluster) {
+      cluster.run(
+          Bank.service(Bank.Generous::new)
+              .holding(any -> {})
+              .querying(random -> null)
+              .explainedBy(0L, Long::sum, (before, after, amount) -> before + amount));
     }
   }
 

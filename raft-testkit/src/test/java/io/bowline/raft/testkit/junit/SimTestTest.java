@@ -65,6 +65,28 @@ class SimTestTest {
   }
 
   @Test
+  void aRunThatDoesNotRepeatIsToldSoAndNotShrunk() {
+    assertThat(Launched.run(Examples.Dicing.class).message())
+        .startsWith("the same plan does not repeat: something outside decides")
+        .containsPattern("STATE_MACHINE_EQUALITY .* replied \\d+ at .*; n\\d had replied \\d+")
+        .doesNotContain("shrunk", "replay ");
+  }
+
+  @Test
+  void aWrongReplyIsToldBesideTheModelsAndThePictureHasRepliesAndTheLog() throws IOException {
+    String message = Launched.run(Examples.Modelled.class).message();
+
+    assertThat(message)
+        .containsPattern(
+            "MODEL .* was answered \\d+; before it the model has the state \\d+ and answers \\d+");
+    Path picture =
+        Path.of(message.substring(message.indexOf("picture ") + "picture ".length()).strip());
+    assertThat(Files.readString(picture))
+        .containsPattern("COMMITTED at \\d+: \\d+")
+        .containsPattern("node n1, group \\w+, term \\d+: role changed");
+  }
+
+  @Test
   void seedsBehindTheOneThatFailsAreNotRun() {
     Launched broken = Launched.run(Examples.Broken.class);
 

@@ -6,9 +6,8 @@ import io.bowline.raft.examples.counter.Counters.Count;
 import io.bowline.raft.testkit.RunEnd;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.ServiceUnderTest;
-import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.faults.FaultSchedule;
-import io.bowline.raft.testkit.simulation.RunObserver;
+import io.bowline.raft.testkit.jqwik.RaftProperty;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -46,7 +45,7 @@ final class CounterRun {
             .asking((random, serial) -> increment(serial))
             .querying(random -> new Command("visits", 0))
             .endingWith(atEnd);
-    var unused = new SimulatedRun(plan, RunObserver.NONE, service).run().requirePassed();
+    var unused = RaftProperty.run(plan, service);
   }
 
   private static Command increment(long serial) {

@@ -5,11 +5,11 @@ import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.ServiceUnderTest;
-import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.jqwik.Pictured;
 import io.bowline.raft.testkit.jqwik.RaftArbitraries;
 import io.bowline.raft.testkit.jqwik.RaftDomain;
-import io.bowline.raft.testkit.simulation.RunObserver;
+import io.bowline.raft.testkit.jqwik.RaftProperty;
 import java.util.List;
 import java.util.function.Supplier;
 import net.jqwik.api.Arbitraries;
@@ -22,6 +22,7 @@ import net.jqwik.api.domains.Domain;
 import net.jqwik.api.domains.DomainContext;
 
 /** Any faults, and any increments in any order: a failure ends with the fewest of both. */
+@Pictured
 @Domain(RaftDomain.class)
 @Domain(DomainContext.Global.class)
 class CountersProperties {
@@ -52,7 +53,7 @@ class CountersProperties {
                 (sum, add) -> sum + add.number(),
                 (sum, add) -> List.of(new Count("visits", sum)));
 
-    new SimulatedRun(plan, RunObserver.NONE, counters).run().requirePassed();
+    RaftProperty.run(plan, counters);
   }
 
   @Provide

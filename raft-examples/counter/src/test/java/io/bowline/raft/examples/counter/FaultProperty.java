@@ -1,5 +1,6 @@
 package io.bowline.raft.examples.counter;
 
+import io.bowline.raft.testkit.jqwik.Pictured;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -12,6 +13,7 @@ import net.jqwik.api.Property;
  * build, so that what it covers is a fact. Without the seed there are other ones each time.
  */
 @Property(tries = 8, seed = "2026", edgeCases = EdgeCasesMode.NONE)
+@Pictured
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @interface FaultProperty {}

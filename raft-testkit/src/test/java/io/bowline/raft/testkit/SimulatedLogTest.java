@@ -1,0 +1,37 @@
+package io.bowline.raft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.testkit.simulation.RunObserver;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Where the lines of simulated nodes go. */
+class SimulatedLogTest {
+  @Test
+  void intoTheTraceAndNotWhereThoseOfTheHostGo() {
+    List<String> hosts = new ArrayList<>();
+    StringBuilder trace = new StringBuilder();
+    GuardedLog.Diversion before = GuardedLog.divert((level, text) -> hosts.add(text.get()));
+    try {
+      new SimulatedRun(
+              RunPlan.of(1).withNodes(3).withLength(Duration.ofSeconds(3)), RunObserver.NONE, trace)
+          .play();
+      SimulatedCluster story = SimulatedCluster.of(3);
+      story.serve(Diary::new, Codec.utf8(), Codec.utf8());
+      story.crash(story.leader());
+      story.heal();
+      story.settle();
+      GuardedLog.of(getClass()).info("the host's own");
+    } finally {
+      GuardedLog.divert(before);
+    }
+
+    assertThat(hosts).containsExactly("the host's own");
+    assertThat(trace).containsPattern("INFO node n1, group \\w+, term 0: started");
+  }
+}
