@@ -29,7 +29,8 @@ import picocli.CommandLine.Option;
       RollingRestarts.class,
       Terms.class,
       StoppedFollower.class,
-      ReadModes.class
+      ReadModes.class,
+      ManyClients.class
     },
     description = "Measures a cluster of processes on this machine.")
 final class BenchMain implements Callable<Integer> {

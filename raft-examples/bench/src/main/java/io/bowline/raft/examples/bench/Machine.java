@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -86,5 +87,35 @@ final class Machine {
               + ", where an fsync does nothing: give --directory on a disk");
     }
     return store.type() + " on " + store.name();
+  }
+
+  /** The TCP connections that this process has to the ports of those addresses. */
+  static long connectionsTo(List<String> addresses) throws IOException {
+    Set<String> own = new HashSet<>();
+    try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
+      descriptors.forEach(descriptor -> own.add(target(descriptor)));
+    }
+    List<Integer> ports =
+        addresses.stream().map(address -> Integer.valueOf(address.replaceAll(".*:", ""))).toList();
+    long count = 0;
+    for (Path table : List.of(Path.of("/proc/self/net/tcp"), Path.of("/proc/self/net/tcp6"))) {
+      List<String> rows = Files.exists(table) ? Files.readAllLines(table) : List.of();
+      count +=
+          rows.stream()
+              .skip(1)
+              .map(row -> row.strip().split(" +", -1)) // number, local, remote, ..., inode
+              .filter(row -> own.contains("socket:[" + row[9] + "]"))
+              .filter(row -> ports.contains(Integer.valueOf(row[2].replaceAll(".*:", ""), 16)))
+              .count();
+    }
+    return count;
+  }
+
+  private static String target(Path descriptor) {
+    try {
+      return Files.readSymbolicLink(descriptor).toString();
+    } catch (IOException e) {
+      return ""; // it was closed meanwhile
+    }
   }
 }

@@ -1,0 +1,140 @@
+package io.bowline.raft.examples.bench;
+
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.Outcome;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.Recorder;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * Shows that the clients of one process cost few threads and connections, however many they are.
+ */
+@Command(
+    name = "clients",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    description = "Opens thousands of clients in this process; each writes at a pace of its own.")
+final class ManyClients implements Callable<Integer> {
+  private static final int NODES = 3;
+  private static final int MOST_THREADS = 64;
+  private static final long SECOND = 1_000_000_000L;
+
+  @Option(names = "--directory", defaultValue = "target/clients", description = "Data and logs.")
+  Path directory = Path.of("target", "clients");
+
+  @Option(names = "--clients", defaultValue = "3000", description = "Over one transport.")
+  int count;
+
+  @Option(names = "--opened", defaultValue = "60", description = "Clients a second.")
+  int openedASecond;
+
+  @Option(names = "--every", defaultValue = "1", description = "Seconds between two calls of one.")
+  int every;
+
+  @Option(names = "--seconds", defaultValue = "120", description = "Of calls, once all are open.")
+  int seconds;
+
+  private final LongAdder asked = new LongAdder();
+  private final LongAdder committed = new LongAdder();
+  private final LongAdder failed = new LongAdder();
+  private final Recorder latencies = new Recorder(3);
+  private long mostConnections;
+
+  @Override
+  public Integer call() throws IOException {
+    List<RaftClient<byte[], Long>> clients = new ArrayList<>();
+    ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
+    try (BenchCluster cluster = new BenchCluster(directory, NODES, List.of("-Xmx1g"));
+        GrpcClientTransport transport = GrpcClientTransport.create()) {
+      long begin = System.nanoTime();
+      while (clients.size() < count) {
+        Wait.seconds(
+            Math.max(0, begin + clients.size() * SECOND / openedASecond - System.nanoTime()) / 1e9);
+        RaftClient<byte[], Long> client = cluster.clients().transport(transport).open();
+        clients.add(client);
+        ScheduledFuture<?> unused =
+            pace.scheduleAtFixedRate(() -> write(client), 0, every, TimeUnit.SECONDS);
+        if (clients.size() % (10 * openedASecond) == 0 || clients.size() == count) {
+          report(String.format(Locale.ROOT, "%,d clients", clients.size()), cluster);
+        }
+      }
+      for (int second = 1; second <= seconds; second++) {
+        Wait.seconds(1);
+        if (second % 20 == 0 || second == seconds) {
+          report("second " + second, cluster);
+        }
+      }
+      pace.shutdown();
+      while (!pace.isTerminated() || committed.sum() + failed.sum() < asked.sum()) {
+        Wait.seconds(0.1); // each call ends by its deadline
+      }
+    } finally {
+      pace.shutdownNow();
+      clients.forEach(RaftClient::close);
+    }
+    return judge();
+  }
+
+  private void write(RaftClient<byte[], Long> client) {
+    long began = System.nanoTime();
+    asked.increment();
+    CompletableFuture<?> unused =
+        client
+            .submit(new byte[32])
+            .thenAccept(
+                outcome -> {
+                  latencies.recordValue(System.nanoTime() - began);
+                  if (outcome instanceof Outcome.Committed) {
+                    committed.increment();
+                  } else {
+                    if (failed.sum() == 0) {
+                      System.out.println("the first that failed: " + outcome);
+                    }
+                    failed.increment();
+                  }
+                });
+  }
+
+  private void report(String when, BenchCluster cluster) throws IOException {
+    long connections = Machine.connectionsTo(cluster.nodes.addresses());
+    mostConnections = Math.max(mostConnections, connections);
+    Histogram times = latencies.getIntervalHistogram();
+    System.out.printf(
+        Locale.ROOT,
+        "%s: %,d committed, %,d not; p50 %.1f ms, p99 %.1f ms; %d threads, %d connections%n",
+        when,
+        committed.sum(),
+        failed.sum(),
+        times.getValueAtPercentile(50) / 1e6,
+        times.getValueAtPercentile(99) / 1e6,
+        ManagementFactory.getThreadMXBean().getThreadCount(),
+        connections);
+  }
+
+  private int judge() {
+    Bounds bounds = new Bounds();
+    bounds.atLeast("calls", asked.doubleValue(), count * Math.floor((double) seconds / every));
+    bounds.atMost("calls that were refused or are unknown", failed.doubleValue(), 0);
+    bounds.atMost(
+        "threads of this process",
+        ManagementFactory.getThreadMXBean().getPeakThreadCount(),
+        MOST_THREADS);
+    bounds.atMost("its connections", (double) mostConnections, 2 * NODES);
+    return bounds.exitCode();
+  }
+}

@@ -1,0 +1,81 @@
+package com.example.store;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftMetrics;
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.micrometer.MicrometerMetrics;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Tracer;
+import io.bowline.raft.opentelemetry.OpenTelemetryTracer;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.opentelemetry.sdk.testing.junit5.OpenTelemetryExtension;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three nodes over gRPC, with metrics and traces, on whichever versions the build has chosen. */
+class StoreServiceTest {
+  @RegisterExtension
+  static final OpenTelemetryExtension TELEMETRY = OpenTelemetryExtension.create();
+
+  @TempDir Path data;
+  private final List<RaftHost> hosts = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    hosts.forEach(RaftHost::close);
+  }
+
+  private static Object reply(Outcome<String> outcome) {
+    return assertInstanceOf(Outcome.Committed.class, outcome, outcome::toString).reply();
+  }
+
+  @Test
+  void itServesIsWatchedAndOutlivesANode() throws Exception {
+    PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    RaftMetrics metrics = new MicrometerMetrics(registry);
+    Tracer tracer = new OpenTelemetryTracer(TELEMETRY.getOpenTelemetry());
+    for (int number = 1; number <= 3; number++) {
+      hosts.add(StoreService.host(number, "127.0.0.1:0").metrics(metrics).tracer(tracer).open());
+    }
+    List<String> addresses = hosts.stream().map(RaftHost::address).toList();
+    for (RaftHost host : hosts) {
+      StoreService.group(host, data).bootstrap(StoreService.members(addresses));
+    }
+
+    try (GrpcClientTransport transport = GrpcClientTransport.create();
+        RaftClient<String, String> client =
+            StoreService.client(transport, addresses)
+                .tracer(tracer)
+                .timeout(Duration.ofMinutes(1))
+                .open()) {
+      assertEquals("", reply(client.submitAndWait("city=Oslo")));
+      String page = registry.scrape();
+      hosts.get(0).close();
+      assertEquals("Oslo", reply(client.submitAndWait("city=Bergen")));
+      assertEquals("Bergen", reply(client.queryAndWait("city")));
+
+      for (String name :
+          List.of(
+              "bowline_leading{",
+              "bowline_elections_total{",
+              "bowline_log_fsync_seconds_bucket{")) {
+        assertTrue(page.contains(name), () -> name + " is not in " + page);
+      }
+      assertTrue(
+          TELEMETRY.getSpans().stream()
+              .anyMatch(span -> span.getName().equals("bowline.replicate")));
+    }
+  }
+}

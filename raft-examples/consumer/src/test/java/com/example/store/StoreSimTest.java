@@ -1,0 +1,21 @@
+package com.example.store;
+
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.testkit.ServiceUnderTest;
+import io.bowline.raft.testkit.junit.SimCluster;
+import io.bowline.raft.testkit.junit.SimTest;
+
+/** The store on simulated machines, under faults. */
+class StoreSimTest {
+  @SimTest(seeds = 2, nodes = 3, seconds = 3)
+  void aWriteIsAnsweredWithTheValueBefore(SimCluster cluster) {
+    cluster.run(
+        ServiceUnderTest.of(Store::new, Codec.utf8(), Codec.utf8())
+            .asking(random -> "key=" + random.nextInt(100))
+            .querying(random -> "key")
+            .explainedBy(
+                "",
+                (value, put) -> put.substring("key=".length()),
+                (before, after, asked) -> before));
+  }
+}

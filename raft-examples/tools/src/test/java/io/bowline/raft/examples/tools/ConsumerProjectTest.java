@@ -1,0 +1,44 @@
+package io.bowline.raft.examples.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Somebody else's Maven project converges, compiles and passes its tests against the artifacts as
+ * they are installed.
+ */
+@Tag("long")
+class ConsumerProjectTest {
+  private static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
+
+  @TempDir Path work;
+
+  private String run(String... command) throws IOException, InterruptedException {
+    Path printed = work.resolve("printed");
+    int code =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(printed.toFile())
+            .start()
+            .waitFor();
+    String text = Files.readString(printed);
+    assertThat(code).as(text).isZero();
+    return text;
+  }
+
+  /** Of a clone, for the build that runs this test has the checkout's files in use. */
+  @Test
+  void withTheVersionsThatBowlineBringsTheOldestAndTheNewest() throws Exception {
+    Path clone = work.resolve("clone");
+    run("git", "clone", "-q", ROOT.toString(), clone.toString());
+
+    assertThat(run(clone.resolve("raft-examples/consumer/versions.sh").toString()))
+        .contains("green   own", "green   oldest", "green   newest");
+  }
+}
