@@ -2,7 +2,6 @@ package io.bowline.raft.grpc;
 
 import io.grpc.CallOptions;
 import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.net.ConnectException;
@@ -22,8 +21,8 @@ final class Channels {
   private Channels() {}
 
   /** A channel with one connection of its own; callbacks run on that connection's thread. */
-  static ManagedChannel open(String address, int maxMessageBytes) {
-    return Grpc.newChannelBuilder(Addresses.target(address), InsecureChannelCredentials.create())
+  static ManagedChannel open(String address, int maxMessageBytes, Gate gate) {
+    return Grpc.newChannelBuilder(Addresses.target(address), gate.dialling())
         .directExecutor()
         .proxyDetector(target -> null) // nodes are neighbours, whatever the environment says
         .disableServiceConfigLookUp()

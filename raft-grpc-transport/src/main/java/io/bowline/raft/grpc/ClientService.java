@@ -4,7 +4,9 @@ import io.bowline.raft.grpc.proto.ClientHello;
 import io.bowline.raft.grpc.proto.ReplyBatch;
 import io.bowline.raft.grpc.proto.ServerHello;
 import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Frame;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import io.grpc.Metadata;
@@ -23,6 +25,7 @@ final class ClientService extends ServerCall.Listener<byte[]>
     implements ReplySink, Outbox.Exit<ClientReply> {
   private final PeerContext context;
   private final ServerCall<byte[], Outgoing> call;
+  private final Caller caller;
   private final Outbox<ClientReply> outbox;
   private final Greetings greetings = new Greetings();
   private final Object flow = new Object();
@@ -34,7 +37,8 @@ final class ClientService extends ServerCall.Listener<byte[]>
 
   private boolean paused;
 
-  private ClientService(PeerContext context, ServerCall<byte[], Outgoing> call) {
+  private ClientService(PeerContext context, ServerCall<byte[], Outgoing> call, Caller caller) {
+    this.caller = caller;
     this.context = context;
     this.call = call;
     this.outbox =
@@ -46,10 +50,16 @@ final class ClientService extends ServerCall.Listener<byte[]>
         .addMethod(
             Methods.served(Methods.CLIENT, Methods.REQUESTS),
             (call, headers) -> {
+              Caller caller;
+              try {
+                caller = context.gate.client(call.getAttributes(), headers);
+              } catch (Gate.Refused refused) {
+                return context.turnAway("refused a client", call, refused);
+              }
               call.sendHeaders(new Metadata());
               call.setOnReadyThreshold(Outbox.READY_BYTES);
               call.request(1);
-              return new ClientService(context, call);
+              return new ClientService(context, call, caller);
             })
         .build();
   }
@@ -69,7 +79,11 @@ final class ClientService extends ServerCall.Listener<byte[]>
         synchronized (flow) {
           open += received.requests().size();
         }
-        context.handler.requests(received.requests(), this);
+        List<ClientRequest> allowed =
+            context.gate.isPlaintext() ? received.requests() : allowed(received.requests());
+        if (!allowed.isEmpty()) {
+          context.handler.requests(allowed, this);
+        }
       }
       readOn();
     } catch (IOException e) {
@@ -79,6 +93,30 @@ final class ClientService extends ServerCall.Listener<byte[]>
     } catch (RuntimeException | Error e) {
       failed(e);
     }
+  }
+
+  /**
+   * The others are refused here: nothing of them reaches the host, whether it serves their group or
+   * not.
+   */
+  private List<ClientRequest> allowed(List<ClientRequest> requests) {
+    List<ClientRequest> allowed = new ArrayList<>(requests.size());
+    List<ClientReply> refused = new ArrayList<>(0);
+    for (ClientRequest request : requests) {
+      boolean isKnown =
+          greetings.told(request.group()) != null && !(request instanceof ClientRequest.Greet);
+      String why = isKnown ? null : context.gate.forbids(caller, request.group());
+      if (why == null) {
+        allowed.add(request);
+      } else {
+        context.warnings.warnInSum("refused a client", why);
+        refused.add(new ClientReply.Refused(request.id(), new Refusal.NotServed(why), null, null));
+      }
+    }
+    if (!refused.isEmpty()) {
+      reply(refused);
+    }
+    return allowed;
   }
 
   /** Whatever was thrown on this stream ends this stream, and nothing else. */

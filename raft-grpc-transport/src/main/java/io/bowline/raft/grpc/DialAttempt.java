@@ -4,6 +4,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
+import io.grpc.Attributes;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -37,7 +38,7 @@ final class DialAttempt extends PeerStream {
     this.link = link;
     this.address = address;
     this.connection = context.nextConnection();
-    this.channel = Channels.open(address, Bounds.INBOUND_BYTES);
+    this.channel = Channels.open(address, Bounds.INBOUND_BYTES, context.gate);
     this.call = channel.newCall(Methods.dialed(Methods.PEER, kind.rpc()), Channels.OPTIONS);
   }
 
@@ -88,7 +89,11 @@ final class DialAttempt extends PeerStream {
         outbox.close();
         channel.shutdownNow();
         if (!Channels.isOrderly(status)) {
-          context.warnings.warn("peer gone", link.peer(), link.groups(), Channels.describe(status));
+          context.warnings.warn(
+              "peer gone",
+              link.peer(),
+              link.groups(),
+              context.gate.describe(status, peer() != null));
         }
         gone();
         link.ended(DialAttempt.this);
@@ -196,6 +201,11 @@ final class DialAttempt extends PeerStream {
                     tellOpened(of);
                   }
                 }));
+  }
+
+  @Override
+  Attributes connection() {
+    return call.getAttributes();
   }
 
   @Override

@@ -60,13 +60,13 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
             transport.queueBytes(), TransportLimits.BATCH_BYTES, ClientCodec::byteLength, this);
   }
 
-  void dial() {
+  void dial(Metadata headers) {
     synchronized (call) {
       if (abandoned) {
         return;
       }
       dialled = true;
-      call.start(this, new Metadata());
+      call.start(this, headers);
     }
     call.request(Integer.MAX_VALUE); // answers to what was asked
     call.sendMessage(
@@ -193,8 +193,12 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    String reason = Channels.describe(status);
-    if (status.getCode() == Status.Code.UNAVAILABLE && !open) {
+    String reason = transport.gate().describe(status, open);
+    boolean isUnreached =
+        status.getCode() == Status.Code.UNAVAILABLE
+            || status.getCode() == Status.Code.UNAUTHENTICATED;
+    if (isUnreached && !open) { // the next connection has the newest certificate
+
       transport.channels().unreachable(line, reason);
     } else if (status.getCode() == Status.Code.UNAVAILABLE) {
       transport.channels().retire(line);

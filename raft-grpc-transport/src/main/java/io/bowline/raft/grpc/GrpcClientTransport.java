@@ -3,9 +3,11 @@ package io.bowline.raft.grpc;
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Problems;
+import io.grpc.Metadata;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,8 @@ public final class GrpcClientTransport implements ClientTransport {
   private static final int REPLY_HEADER_BYTES = 64 << 10;
 
   private final SharedChannels channels;
+  private final Gate gate;
+  private final @Nullable Supplier<String> token;
   private final int maxReplyBytes;
   private final long queueBytes;
   private final Timer timer = new Timer("bowline-grpc-client-timer");
@@ -25,7 +29,10 @@ public final class GrpcClientTransport implements ClientTransport {
   private GrpcClientTransport(Builder builder) {
     this.maxReplyBytes = builder.maxReplyBytes;
     this.queueBytes = builder.queueBytes;
-    this.channels = new SharedChannels(maxReplyBytes + REPLY_HEADER_BYTES);
+    this.token = builder.token;
+    this.gate = new Gate(builder.tls, null, Authorizer.ALL_GROUPS);
+    this.channels = new SharedChannels(maxReplyBytes + REPLY_HEADER_BYTES, gate);
+    gate.open();
   }
 
   /** A builder; all it holds has a default. */
@@ -49,6 +56,7 @@ public final class GrpcClientTransport implements ClientTransport {
     if (closed) {
       throw new IllegalStateException("the client transport is closed");
     }
+    Metadata headers = headers();
     SharedChannels.Line line;
     try {
       line = channels.join(address);
@@ -59,7 +67,7 @@ public final class GrpcClientTransport implements ClientTransport {
     }
     GrpcClientConnection connection = new GrpcClientConnection(this, address, listener, line);
     connections.add(connection);
-    connection.dial();
+    connection.dial(headers);
     if (closed) {
       connection.close();
     }
@@ -92,6 +100,18 @@ public final class GrpcClientTransport implements ClientTransport {
     }
   }
 
+  private Metadata headers() {
+    Metadata headers = new Metadata();
+    if (token != null) {
+      headers.put(Gate.AUTHORIZATION, Gate.BEARER + token.get());
+    }
+    return headers;
+  }
+
+  Gate gate() {
+    return gate;
+  }
+
   SharedChannels channels() {
     return channels;
   }
@@ -117,6 +137,7 @@ public final class GrpcClientTransport implements ClientTransport {
     closed = true;
     connections.forEach(GrpcClientConnection::close);
     timer.close();
+    gate.close();
   }
 
   /** A client transport's limits; {@link #build} says everything that is wrong with them. */
@@ -124,7 +145,26 @@ public final class GrpcClientTransport implements ClientTransport {
     private int maxReplyBytes = 16 << 20;
     private long queueBytes = 4 << 20;
 
+    private @Nullable Tls tls;
+    private @Nullable Supplier<String> token;
+
     private Builder() {}
+
+    /** For nodes with TLS: only a node of the cluster that these files name is talked to. */
+    public Builder tls(Tls files) {
+      tls = files;
+      return this;
+    }
+
+    /**
+     * For nodes with an {@link Authenticator}; needs TLS.
+     *
+     * @param current printable ASCII; asked for each new stream, and must not block
+     */
+    public Builder token(Supplier<String> current) {
+      token = current;
+      return this;
+    }
 
     /**
      * The largest reply that is taken; a larger one ends {@code Unknown}. Default 16 MiB; 1 byte to
@@ -153,6 +193,9 @@ public final class GrpcClientTransport implements ClientTransport {
       Problems problems = new Problems("GrpcClientTransport");
       problems.within("maxReplyBytes", maxReplyBytes, 1, 1 << 30);
       problems.within("queueBytes", queueBytes, 1, 16L << 30);
+      problems.unless(
+          tls != null || token == null,
+          "tls=null, and a token is set: it would be sent in plaintext, so set tls");
       problems.throwIfAny();
       return new GrpcClientTransport(this);
     }

@@ -1,7 +1,6 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.model.GroupId;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
@@ -15,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The listening side: peers, clients and health on one port. The only class that knows netty, for
- * {@code io.grpc} alone cannot bind to one address of several.
+ * The listening side: peers, clients and health on one port. It knows netty, for {@code io.grpc}
+ * alone cannot bind to one address of several.
  */
 final class GrpcListener {
   private static final long CLOSE_SECONDS = 5;
@@ -33,13 +32,14 @@ final class GrpcListener {
   static GrpcListener open(HostPort listen, PeerContext context) throws IOException {
     HealthStatusManager health = new HealthStatusManager();
     Server server =
-        NettyServerBuilder.forAddress(resolve(listen), InsecureServerCredentials.create())
+        NettyServerBuilder.forAddress(resolve(listen), context.gate.listening(context.local))
             .directExecutor() // callbacks only hand over
             .maxInboundMessageSize(Bounds.INBOUND_BYTES)
             .permitKeepAliveTime(Channels.KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .keepAliveTime(Channels.KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(Channels.KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .addTransportFilter(context.gate.failedHandshakes(context.warnings))
             .addService(peers(context))
             .addService(ClientService.define(context))
             .addService(health.getHealthService())
@@ -94,6 +94,14 @@ final class GrpcListener {
   /** The process does not serve any more, whatever its groups do: it begins to close. */
   void leaving() {
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
+  }
+
+  /** Whether only this machine can reach it. */
+  boolean isLoopback() {
+    return server.getListenSockets().stream()
+        .allMatch(
+            socket ->
+                socket instanceof InetSocketAddress at && at.getAddress().isLoopbackAddress());
   }
 
   int port() {

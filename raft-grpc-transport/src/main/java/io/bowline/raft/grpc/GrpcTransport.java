@@ -32,6 +32,7 @@ public final class GrpcTransport implements Transport {
   private final HostPort listen;
   private final @Nullable HostPort advertised;
   private final TransportLimits limits;
+  private final Gate gate;
 
   private final Timer timer = new Timer("bowline-grpc-timer");
 
@@ -41,7 +42,9 @@ public final class GrpcTransport implements Transport {
   private volatile @Nullable String address;
   private boolean closed;
 
-  private GrpcTransport(HostPort listen, @Nullable HostPort advertised, TransportLimits limits) {
+  private GrpcTransport(
+      HostPort listen, @Nullable HostPort advertised, TransportLimits limits, Gate gate) {
+    this.gate = gate;
     this.listen = listen;
     this.advertised = advertised;
     this.limits = limits;
@@ -60,14 +63,23 @@ public final class GrpcTransport implements Transport {
     GuardedLog own = log.about(local.node(), null);
     RepeatedWarnings warnings = new RepeatedWarnings(own, System::nanoTime);
     PeerContext started =
-        new PeerContext(local, handler, limits, warnings, timer, this::seen, this::getsSnapshots);
+        new PeerContext(
+            local, handler, limits, warnings, gate, timer, this::seen, this::getsSnapshots);
     Rehearsal.once();
     GrpcListener open = GrpcListener.open(listen, started);
     listener = open;
     address = reachable(open.port());
     links = new PeerLinks(started);
     context = started;
+    gate.open();
     own.info("listening", "address", address());
+    if (gate.isPlaintext() && !open.isLoopback()) {
+      own.warn(
+          null,
+          "listens without TLS: whoever reaches "
+              + address()
+              + " can read and write all data, and speak as any member; see docs/operations/security.md");
+    }
   }
 
   @Override
@@ -208,6 +220,7 @@ public final class GrpcTransport implements Transport {
       dialled().close();
     }
     timer.close();
+    gate.close();
     GrpcListener open = listener;
     if (open != null) {
       open.close();
@@ -220,6 +233,9 @@ public final class GrpcTransport implements Transport {
 
     private @Nullable String listen;
     private @Nullable String advertise;
+    private @Nullable Tls tls;
+    private @Nullable Authenticator authenticator;
+    private @Nullable Authorizer authorizer;
     private long controlBytes = TransportLimits.defaults().controlQueueBytes();
     private long entriesBytes = TransportLimits.defaults().entriesQueueBytes();
 
@@ -247,6 +263,28 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
+     * Mutual TLS for peers and clients; without it whoever reaches the port may do anything.
+     *
+     * @param files whose certificate names this host's cluster and node
+     */
+    public Builder tls(Tls files) {
+      tls = files;
+      return this;
+    }
+
+    /** With TLS: clients may bring a token in place of a certificate. Peers never may. */
+    public Builder authenticator(Authenticator ofTokens) {
+      authenticator = ofTokens;
+      return this;
+    }
+
+    /** With TLS; default: {@link Authorizer#ALL_GROUPS}. */
+    public Builder authorizer(Authorizer ofGroups) {
+      authorizer = ofGroups;
+      return this;
+    }
+
+    /**
      * How many bytes may wait for one peer before more is dropped; defaults: 256 KiB of control
      * messages, 16 MiB of entries; 1 byte to 16 GiB each.
      */
@@ -268,10 +306,15 @@ public final class GrpcTransport implements Transport {
       HostPort advertised = HostPort.parse("advertise", advertise, problems);
       problems.within("peerQueueBytes of control", controlBytes, 1, MOST_WAITING);
       problems.within("peerQueueBytes of entries", entriesBytes, 1, MOST_WAITING);
+      problems.unless(
+          tls != null || (authenticator == null && authorizer == null),
+          "tls=null, and an authenticator or an authorizer is set: without TLS anybody may speak as a member, so set tls");
       problems.throwIfAny();
+      Gate gate =
+          new Gate(tls, authenticator, authorizer == null ? Authorizer.ALL_GROUPS : authorizer);
       TransportLimits limits =
           TransportLimits.defaults().withPeerQueues(controlBytes, entriesBytes);
-      return new GrpcTransport(Objects.requireNonNull(own), advertised, limits);
+      return new GrpcTransport(Objects.requireNonNull(own), advertised, limits, gate);
     }
   }
 }

@@ -6,6 +6,9 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.TransportHandler;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +28,7 @@ final class PeerContext {
   final TransportHandler handler;
   final TransportLimits limits;
   final RepeatedWarnings warnings;
+  final Gate gate;
   final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
   final Map<Route, StreamLink> routes = new ConcurrentHashMap<>();
 
@@ -44,6 +48,7 @@ final class PeerContext {
       TransportHandler handler,
       TransportLimits limits,
       RepeatedWarnings warnings,
+      Gate gate,
       Timer timer,
       Consumer<NodeId> seen,
       Consumer<NodeId> getsSnapshots) {
@@ -51,6 +56,7 @@ final class PeerContext {
     this.handler = handler;
     this.limits = limits;
     this.warnings = warnings;
+    this.gate = gate;
     this.timer = timer;
     this.seen = seen;
     this.getsSnapshots = getsSnapshots;
@@ -58,6 +64,15 @@ final class PeerContext {
 
   Packet.NodeHello hello(ConnectionKind kind) {
     return new Packet.NodeHello(Handshake.PROTOCOL, local, kind.code());
+  }
+
+  /** Ends a call before anything is read from it. */
+  ServerCall.Listener<byte[]> turnAway(
+      String event, ServerCall<byte[], Outgoing> call, Gate.Refused why) {
+    String reason = String.valueOf(why.getMessage());
+    warnings.warnInSum(event, reason);
+    call.close(Status.UNAUTHENTICATED.withDescription(reason), new Metadata());
+    return new ServerCall.Listener<>() {};
   }
 
   /** A number for a connection that is being dialled; they grow, from 1. */

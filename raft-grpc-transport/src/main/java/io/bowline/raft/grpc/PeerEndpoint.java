@@ -4,6 +4,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
+import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -27,6 +28,11 @@ final class PeerEndpoint extends PeerStream {
   /** Answers a peer that has dialled. */
   static ServerCall.Listener<byte[]> serve(
       PeerContext context, ConnectionKind kind, ServerCall<byte[], Outgoing> call) {
+    try {
+      context.gate.node(call.getAttributes()); // before a byte of a client's is decoded here
+    } catch (Gate.Refused refused) {
+      return context.turnAway("refused a peer", call, refused);
+    }
     PeerEndpoint endpoint = new PeerEndpoint(context, kind, call);
     call.sendHeaders(new Metadata());
     call.setOnReadyThreshold(Outbox.READY_BYTES);
@@ -129,6 +135,11 @@ final class PeerEndpoint extends PeerStream {
   @Override
   @Nullable NodeId expected() {
     return null;
+  }
+
+  @Override
+  Attributes connection() {
+    return call.getAttributes();
   }
 
   @Override

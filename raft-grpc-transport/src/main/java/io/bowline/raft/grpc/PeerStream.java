@@ -6,6 +6,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
+import io.grpc.Attributes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,6 +63,9 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
 
   /** This side refused a group. */
   abstract void refusedHere(StreamLink link);
+
+  /** What gRPC knows of the connection, once something has come on it. */
+  abstract Attributes connection();
 
   /** A name for the other side as long as it has not said its own. */
   abstract String remote();
@@ -128,7 +132,8 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
     if (peer != null) {
       throw new IOException("a second hello");
     }
-    String refusal = Handshake.refusal(context.local, kind, expected(), hello);
+    String refusal = unproven(hello.node().node());
+    refusal = refusal == null ? Handshake.refusal(context.local, kind, expected(), hello) : refusal;
     if (refusal != null) {
       context.warnings.warn("refused a peer", hello.node().node(), refusal);
       say(new Packet.Refused(null, refusal, false));
@@ -138,6 +143,18 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
     peer = hello.node();
     context.streams.add(this);
     opened(hello.node());
+  }
+
+  /** Why the other side may not call itself so; null if it may. */
+  private @Nullable String unproven(NodeId claimed) {
+    try {
+      String proven = context.gate.node(connection());
+      return proven == null || proven.equals(claimed.value())
+          ? null
+          : "it calls itself " + claimed + ", and has the certificate of node '" + proven + "'";
+    } catch (Gate.Refused refused) {
+      return refused.getMessage();
+    }
   }
 
   private void refused(Packet.Refused refused) {

@@ -3,8 +3,11 @@ package io.bowline.raft.grpc;
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.GroupId;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -14,12 +17,21 @@ final class RepeatedWarnings {
   private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final int MAX_KINDS = 1_000;
   private static final int MOST_NAMED = 4;
+  private static final int LINES_IN_SUM = 10;
 
   private static final class Seen {
     private long loggedNanos;
     private long suppressed;
   }
 
+  /** The lines of one event in this minute. */
+  private static final class Minute {
+    private final Set<String> reasons = new HashSet<>();
+    private long beganNanos;
+    private long suppressed;
+  }
+
+  private final Map<String, Minute> minutes = new HashMap<>();
   private final GuardedLog log;
   private final LongSupplier nanoTime;
   private final Map<String, Seen> seen =
@@ -58,6 +70,31 @@ final class RepeatedWarnings {
           "repeated",
           repeated == 0 ? null : repeated);
     }
+  }
+
+  /** The same where a stranger chooses the words: of that event ten lines a minute in all. */
+  void warnInSum(String event, String reason) {
+    long others = admit(event, reason);
+    if (others >= 0) {
+      log.warn(null, event + ": " + reason, "suppressedBefore", others == 0 ? null : others);
+    }
+  }
+
+  /** How many lines of that event were not written since the last one; below 0 if this is not. */
+  private synchronized long admit(String event, String reason) {
+    Minute minute = minutes.computeIfAbsent(event, any -> new Minute());
+    long now = nanoTime.getAsLong();
+    if (minute.reasons.isEmpty() || now - minute.beganNanos >= PAUSE_NANOS) {
+      minute.beganNanos = now;
+      minute.reasons.clear();
+    }
+    if (minute.reasons.size() == LINES_IN_SUM || !minute.reasons.add(reason)) {
+      minute.suppressed++;
+      return -1;
+    }
+    long before = minute.suppressed;
+    minute.suppressed = 0;
+    return before;
   }
 
   /** The first few of them, for a host may have thousands. */

@@ -55,10 +55,12 @@ final class SharedChannels {
   private record Failed(Backoff backoff, long untilNanos, String why) {}
 
   private final int maxMessageBytes;
+  private final Gate gate;
   private final Map<String, Line> lines = new HashMap<>();
   private final Map<String, Failed> failed = new LinkedHashMap<>();
 
-  SharedChannels(int maxMessageBytes) {
+  SharedChannels(int maxMessageBytes, Gate gate) {
+    this.gate = gate;
     this.maxMessageBytes = maxMessageBytes;
   }
 
@@ -70,7 +72,7 @@ final class SharedChannels {
       if (last != null && last.untilNanos() - System.nanoTime() > 0) {
         throw new Paused(last.why());
       }
-      line = new Line(address, Channels.open(address, maxMessageBytes));
+      line = new Line(address, Channels.open(address, maxMessageBytes, gate));
       lines.put(address, line);
     }
     line.streams++;

@@ -38,7 +38,7 @@ final class UnresolvedNames implements Filter {
   static Status status(HostPort where, String why) {
     install();
     // Not by the resolver's reason: it has other words when the JVM remembers the failure.
-    WARNINGS.warn("a name does not resolve", where, "see docs/operations/names.md");
+    WARNINGS.warn("a name does not resolve", where, "no address is known for it");
     return Status.UNAVAILABLE
         .withDescription("no address of " + where + " is known: " + why)
         .withCause(new Unresolved());

@@ -37,12 +37,14 @@ class ArchitectureTest {
 
   /** So that an embedder may put another netty beside it. */
   @ArchTest
-  static final ArchRule oneClassKnowsNetty =
+  static final ArchRule twoClassesKnowNetty =
       noClasses()
           .that()
           .resideInAPackage(RAFT + ".grpc..")
           .and()
           .doNotHaveSimpleName("GrpcListener")
+          .and()
+          .doNotHaveSimpleName("NettyTls")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.grpc.netty..");

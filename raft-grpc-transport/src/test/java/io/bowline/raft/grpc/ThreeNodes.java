@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -34,8 +35,17 @@ final class ThreeNodes implements AutoCloseable {
   volatile @Nullable NodeId broken;
 
   ThreeNodes(Path directory, UnaryOperator<RaftHost.Builder> more) throws RaftException {
+    this(directory, more, (id, transport) -> transport);
+  }
+
+  ThreeNodes(
+      Path directory,
+      UnaryOperator<RaftHost.Builder> more,
+      BiFunction<String, GrpcTransport.Builder, GrpcTransport.Builder> wire)
+      throws RaftException {
     for (String id : List.of("n1", "n2", "n3")) {
-      GrpcTransport transport = GrpcTransport.builder().listen("127.0.0.1:0").build();
+      GrpcTransport transport =
+          wire.apply(id, GrpcTransport.builder().listen("127.0.0.1:0")).build();
       hosts.add(
           more.apply(
                   RaftHost.builder()

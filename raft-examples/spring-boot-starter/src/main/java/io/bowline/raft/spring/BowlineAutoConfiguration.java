@@ -40,16 +40,23 @@ public final class BowlineAutoConfiguration {
   }
 
   @Bean
+  Trust bowlineTrust(BowlineProperties properties) {
+    return new Trust(properties.tls().read());
+  }
+
+  @Bean
   @ConditionalOnMissingBean
-  RaftHost raftHost(BowlineProperties properties, ObjectProvider<RaftMetrics> metrics)
+  RaftHost raftHost(BowlineProperties properties, Trust trust, ObjectProvider<RaftMetrics> metrics)
       throws RaftException {
     String listen = properties.listen().isEmpty() ? properties.address() : properties.listen();
+    GrpcTransport.Builder transport =
+        GrpcTransport.builder().listen(listen).advertise(properties.address());
+    trust.tls().ifPresent(transport::tls);
     RaftHost.Builder host =
         RaftHost.builder()
             .cluster(ClusterId.of(properties.cluster()))
             .node(NodeId.of(properties.node()))
-            .transport(
-                GrpcTransport.builder().listen(listen).advertise(properties.address()).build());
+            .transport(transport.build());
     metrics.ifAvailable(host::metrics);
     return host.open();
   }
@@ -81,8 +88,10 @@ public final class BowlineAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  ClientTransport raftClientTransport() {
-    return GrpcClientTransport.create();
+  ClientTransport raftClientTransport(Trust trust) {
+    GrpcClientTransport.Builder transport = GrpcClientTransport.builder();
+    trust.tls().ifPresent(transport::tls);
+    return transport.build();
   }
 
   /** One for the process: it finds the leader, and reads from this node what any member serves. */

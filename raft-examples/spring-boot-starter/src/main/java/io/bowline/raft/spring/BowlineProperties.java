@@ -1,6 +1,7 @@
 package io.bowline.raft.spring;
 
 import io.bowline.raft.RaftConfig;
+import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
@@ -9,7 +10,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
@@ -29,6 +32,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param heartbeatInterval Time between two heartbeats of a leader.
  * @param electionTimeout Time without a leader after which a node begins an election.
  * @param timeout Deadline of each call of the node and of the client.
+ * @param tls Files of mutual TLS; without them the node speaks plaintext.
  */
 @ConfigurationProperties("bowline")
 public record BowlineProperties(
@@ -41,7 +45,30 @@ public record BowlineProperties(
     @DefaultValue("resume") Start start,
     @DefaultValue("100ms") Duration heartbeatInterval,
     @DefaultValue("1s") Duration electionTimeout,
-    @DefaultValue("10s") Duration timeout) {
+    @DefaultValue("10s") Duration timeout,
+    @DefaultValue TlsFiles tls) {
+  /**
+   * The files of mutual TLS, all three or none.
+   *
+   * @param certificate PEM file of this node's certificate, for bowline://CLUSTER/node/ID.
+   * @param key PEM file of its key, PKCS #8.
+   * @param authorities PEM file of the authorities whose certificates are believed.
+   */
+  public record TlsFiles(
+      @DefaultValue("") String certificate,
+      @DefaultValue("") String key,
+      @DefaultValue("") String authorities) {
+    private long given() {
+      return Stream.of(certificate, key, authorities).filter(file -> !file.isEmpty()).count();
+    }
+
+    /** Empty for plaintext. */
+    Optional<Tls> read() {
+      return given() == 0
+          ? Optional.empty()
+          : Optional.of(Tls.of(Path.of(certificate), Path.of(key), Path.of(authorities)));
+    }
+  }
 
   /** The ways to open a group; see {@link io.bowline.raft.GroupBuilder}. */
   public enum Start {
@@ -66,6 +93,10 @@ public record BowlineProperties(
         "bowline.node='%s' is none of bowline.members=%s: set bowline.members.ID=host:port for each node, this one too",
         node,
         new TreeMap<>(members));
+    problems.unless(
+        tls.given() % 3 == 0,
+        "bowline.tls=%s: set certificate, key and authorities, or none of them",
+        tls);
     problems.throwIfAny();
   }
 

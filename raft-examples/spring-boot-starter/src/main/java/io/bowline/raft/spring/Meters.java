@@ -1,9 +1,12 @@
 package io.bowline.raft.spring;
 
 import io.bowline.raft.RaftMetrics;
+import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.micrometer.MicrometerMetrics;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Metrics;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -18,5 +21,17 @@ class Meters {
   @ConditionalOnMissingBean
   RaftMetrics raftMetrics(ObjectProvider<MeterRegistry> registry) {
     return new MicrometerMetrics(registry.getIfAvailable(() -> Metrics.globalRegistry));
+  }
+
+  @Bean
+  MeterBinder bowlineCertificateDays(Trust trust) {
+    return registry ->
+        trust
+            .tls()
+            .ifPresent(
+                tls ->
+                    Gauge.builder("bowline.certificate.left.days", tls, Tls::daysLeft)
+                        .description("Until the node's certificate expires")
+                        .register(registry));
   }
 }

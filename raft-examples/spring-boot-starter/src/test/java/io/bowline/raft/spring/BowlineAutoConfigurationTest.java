@@ -107,11 +107,18 @@ class BowlineAutoConfigurationTest {
 
   @Test
   void allPropertiesThatAreMissingAreSaidAtOnce() {
-    assertThatThrownBy(() -> run(Service.class, "bowline.node=n4", "bowline.members.n1=a:1"))
+    assertThatThrownBy(
+            () ->
+                run(
+                    Service.class,
+                    "bowline.node=n4",
+                    "bowline.members.n1=a:1",
+                    "bowline.tls.key=tls.key"))
         .rootCause()
         .hasMessageContainingAll(
             "bowline.cluster is not set",
             "bowline.directory is not set",
+            "set certificate, key and authorities",
             "bowline.node='n4' is none of bowline.members={n1=a:1}");
   }
 

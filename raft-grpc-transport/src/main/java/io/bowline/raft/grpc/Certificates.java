@@ -1,0 +1,92 @@
+package io.bowline.raft.grpc;
+
+import com.google.common.base.Ascii;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.security.auth.x500.X500Principal;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the name in a certificate: the one alternative name {@code bowline://CLUSTER/ROLE/NAME}. No
+ * name server is asked.
+ */
+final class Certificates {
+  static final String FORM = "bowline://CLUSTER/node/ID or bowline://CLUSTER/client/NAME";
+
+  private static final int URI_NAME = 6; // RFC 5280 §4.2.1.6
+  private static final Pattern NAME =
+      Pattern.compile("bowline://([\\w.-]{1,63})/(node|client)/([\\w.-]{1,63})");
+
+  /** The holder of a certificate. */
+  record Name(String cluster, Caller caller) {
+    @Override
+    public String toString() {
+      return caller + " of cluster '" + cluster + "'";
+    }
+  }
+
+  private Certificates() {}
+
+  /** Null if it has none, or several: nobody shall have to guess which one counts. */
+  static @Nullable Name name(X509Certificate certificate) {
+    List<Matcher> found =
+        uris(certificate).stream().map(NAME::matcher).filter(Matcher::matches).toList();
+    if (found.size() != 1) {
+      return null;
+    }
+    Matcher name = found.get(0);
+    return new Name(
+        name.group(1),
+        new Caller(Caller.Role.valueOf(name.group(2).toUpperCase(Locale.ROOT)), name.group(3)));
+  }
+
+  private static List<String> uris(X509Certificate certificate) {
+    try {
+      Collection<List<?>> all = certificate.getSubjectAlternativeNames();
+      return all == null
+          ? List.of()
+          : all.stream()
+              .filter(one -> one.get(0).equals(URI_NAME))
+              .map(one -> String.valueOf(one.get(1)))
+              .toList();
+    } catch (CertificateParsingException e) {
+      return List.of();
+    }
+  }
+
+  /** Why it does not hold at that time; null if it does. */
+  static @Nullable String untimely(X509Certificate certificate, Instant now) {
+    if (now.isAfter(certificate.getNotAfter().toInstant())) {
+      return "it has expired";
+    }
+    return now.isBefore(certificate.getNotBefore().toInstant())
+        ? "it is not valid yet, by this machine's clock"
+        : null;
+  }
+
+  static String refusal(X509Certificate certificate, String why) {
+    return "the certificate of " + describe(certificate) + ", is refused: " + why;
+  }
+
+  /** For the log; a stranger may have written all of it. */
+  static String describe(X509Certificate certificate) {
+    Name name = name(certificate);
+    return (name == null ? quoted(certificate.getSubjectX500Principal()) : name)
+        + ", issued by "
+        + quoted(certificate.getIssuerX500Principal())
+        + ", valid from "
+        + certificate.getNotBefore().toInstant()
+        + " to "
+        + certificate.getNotAfter().toInstant();
+  }
+
+  private static String quoted(X500Principal principal) {
+    return "'" + Bounds.text(Ascii.truncate(principal.getName(), 100, "…")) + "'";
+  }
+}

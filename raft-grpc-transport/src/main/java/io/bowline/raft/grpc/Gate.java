@@ -1,0 +1,212 @@
+package io.bowline.raft.grpc;
+
+import com.google.common.base.Throwables;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.transport.LocalNode;
+import io.grpc.Attributes;
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Metadata;
+import io.grpc.ServerCredentials;
+import io.grpc.ServerTransportFilter;
+import io.grpc.Status;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides who may speak on a stream of one transport; without TLS everybody may. Safe from any
+ * thread.
+ */
+final class Gate {
+  static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+  static final String BEARER = "Bearer ";
+
+  private static final Caller ANYBODY = new Caller(Caller.Role.CLIENT, "anybody");
+
+  /** Somebody is not let in; the message is for both sides. */
+  static final class Refused extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    Refused(String why) {
+      super(why, null, false, false);
+    }
+  }
+
+  private final @Nullable Tls tls;
+  private final @Nullable Authenticator tokens;
+  private final Authorizer authorizer;
+  private final ChannelCredentials dialling;
+  private Runnable unwatch = () -> {};
+
+  Gate(@Nullable Tls tls, @Nullable Authenticator tokens, Authorizer authorizer) {
+    this.tls = tls;
+    this.tokens = tokens;
+    this.authorizer = authorizer;
+    this.dialling = tls == null ? InsecureChannelCredentials.create() : NettyTls.dialling(tls);
+  }
+
+  boolean isPlaintext() {
+    return tls == null;
+  }
+
+  ChannelCredentials dialling() {
+    return dialling;
+  }
+
+  /** Of a listener for that node, whose certificate it must be. */
+  ServerCredentials listening(LocalNode local) throws IOException {
+    if (tls == null) {
+      return InsecureServerCredentials.create();
+    }
+    Certificates.Name wanted =
+        new Certificates.Name(
+            local.cluster().value(), new Caller(Caller.Role.NODE, local.node().value()));
+    if (!wanted.equals(tls.name())) {
+      throw new IOException(
+          "this is "
+              + wanted
+              + ", and "
+              + tls.describeOwn()
+              + ": give it one for bowline://"
+              + local.cluster()
+              + "/node/"
+              + local.node());
+    }
+
+    return NettyTls.listening(tls, tokens != null);
+  }
+
+  /** Tells of connections that end in their handshake: gRPC keeps the reason to itself. */
+  ServerTransportFilter failedHandshakes(RepeatedWarnings warnings) {
+    return new ServerTransportFilter() {
+      @Override
+      public void transportTerminated(@Nullable Attributes ofOneThatWasReady) {
+        if (tls != null && ofOneThatWasReady == null) {
+          warnings.warnInSum(
+              "a connection ended in its handshake of TLS",
+              "the other side speaks plaintext, was refused, or has refused this node; "
+                  + tls.describeOwn());
+        }
+      }
+    };
+  }
+
+  /** From now on until {@link #close} new files are taken. */
+  synchronized void open() {
+    if (tls != null) {
+      unwatch = tls.watch();
+    }
+  }
+
+  synchronized void close() {
+    unwatch.run();
+  }
+
+  /** The node at the other end of that connection; null without TLS. */
+  @Nullable String node(Attributes connection) throws Refused {
+    if (tls == null) {
+      return null;
+    }
+    Caller caller = holder(connection);
+    if (caller == null || caller.role() != Caller.Role.NODE) {
+      throw new Refused(
+          caller == null
+              ? "a peer needs a certificate"
+              : "only a node is a peer, and this is the certificate of " + caller);
+    }
+    return caller.name();
+  }
+
+  /**
+   * The client of a stream: by its token if it has one that can be judged, else by its certificate.
+   */
+  Caller client(Attributes connection, Metadata headers) throws Refused {
+    if (tls == null) {
+      return ANYBODY;
+    }
+    String token = headers.get(AUTHORIZATION);
+    if (tokens != null && token != null && token.startsWith(BEARER)) {
+      return new Caller(Caller.Role.CLIENT, nameOf(tokens, token.substring(BEARER.length())));
+    }
+    Caller caller = holder(connection);
+    if (caller == null) {
+      throw new Refused("a client needs a certificate or a token");
+    }
+    return caller;
+  }
+
+  private static String nameOf(Authenticator judge, String token) throws Refused {
+    try {
+      return judge.nameOf(token).orElseThrow(() -> new Refused("its token proves nothing"));
+    } catch (RuntimeException | Error e) { // its message may quote the token
+      throw new Refused("its token could not be judged: " + e.getClass().getName());
+    }
+  }
+
+  /** The handshake has judged the certificate; but a connection may be older than its end. */
+  private static @Nullable Caller holder(Attributes connection) throws Refused {
+    SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    X509Certificate certificate;
+    try {
+      if (session == null) {
+        return null;
+      }
+      certificate = (X509Certificate) session.getPeerCertificates()[0];
+    } catch (SSLPeerUnverifiedException none) {
+      return null;
+    }
+    String untimely = Certificates.untimely(certificate, Instant.now());
+    if (untimely != null) {
+      throw new Refused(Certificates.refusal(certificate, untimely));
+    }
+    Certificates.Name name = Certificates.name(certificate);
+    return name == null ? null : name.caller();
+  }
+
+  /** Why that client may not use that group; null if it may. */
+  @Nullable String forbids(Caller caller, GroupId group) {
+    try {
+      return authorizer.allows(caller, group)
+          ? null
+          : caller + " may not use group '" + group + "'";
+    } catch (RuntimeException | Error e) {
+      return caller
+          + " may not use group '"
+          + group
+          + "': the authorizer threw "
+          + e.getClass().getName();
+    }
+  }
+
+  /** The end of a stream that was dialled, in words, with what is known if TLS has ended it. */
+  String describe(Status status, boolean wasOpen) {
+    List<Throwable> causes =
+        status.getCause() == null ? List.of() : Throwables.getCausalChain(status.getCause());
+    if (causes.stream()
+        .anyMatch(cause -> cause.getClass().getSimpleName().equals("NotSslRecordException"))) {
+      return "it speaks plaintext, and this side TLS";
+    }
+    Optional<Throwable> refusedHere =
+        causes.stream().filter(CertificateException.class::isInstance).findFirst();
+    if (refusedHere.isPresent()) {
+      return String.valueOf(refusedHere.get().getMessage());
+    }
+    // An alert may be overtaken by the end of its connection.
+    boolean mayBeOfTls =
+        !wasOpen
+            && status.getCode() == Status.Code.UNAVAILABLE
+            && causes.stream().noneMatch(ConnectException.class::isInstance);
+    return Channels.describe(status) + (tls != null && mayBeOfTls ? "; " + tls.describeOwn() : "");
+  }
+}

@@ -1,0 +1,106 @@
+package io.bowline.raft.grpc;
+
+import io.grpc.ChannelCredentials;
+import io.grpc.ServerCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.NettySslContextChannelCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.NettySslContextServerCredentials;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
+import io.grpc.netty.shaded.io.netty.handler.ssl.IdentityCipherSuiteFilter;
+import io.grpc.netty.shaded.io.netty.handler.ssl.JdkSslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import java.security.SecureRandom;
+import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLContextSpi;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLServerSocketFactory;
+import javax.net.ssl.SSLSessionContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
+
+/**
+ * A {@link Tls} as gRPC takes it: {@code io.grpc} alone cannot ask for TLS 1.3 and the JDK's
+ * provider.
+ */
+final class NettyTls {
+  private static final List<String> CIPHERS =
+      List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
+
+  private NettyTls() {}
+
+  static ChannelCredentials dialling(Tls tls) {
+    return NettySslContextChannelCredentials.create(context(tls, true, ClientAuth.NONE));
+  }
+
+  /** {@code takesTokens}: who has no certificate gets as far as a stream. */
+  static ServerCredentials listening(Tls tls, boolean takesTokens) {
+    return NettySslContextServerCredentials.create(
+        context(tls, false, takesTokens ? ClientAuth.OPTIONAL : ClientAuth.REQUIRE));
+  }
+
+  @SuppressWarnings("deprecation") // the one way to give netty a context of one's own
+  private static SslContext context(Tls tls, boolean dials, ClientAuth certificates) {
+    ApplicationProtocolConfig http2 =
+        new ApplicationProtocolConfig(
+            ApplicationProtocolConfig.Protocol.ALPN,
+            ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+            ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+            "h2");
+    SSLContext newest = new SSLContext(new Newest(tls), tls.context().getProvider(), "TLSv1.3") {};
+    return new JdkSslContext(
+        newest,
+        dials,
+        CIPHERS,
+        IdentityCipherSuiteFilter.INSTANCE,
+        http2,
+        certificates,
+        new String[] {"TLSv1.3"},
+        false);
+  }
+
+  /** Each connection is of the files as they are then, and resumes no session of older ones. */
+  private static final class Newest extends SSLContextSpi {
+    private final Tls tls;
+
+    Newest(Tls tls) {
+      this.tls = tls;
+    }
+
+    @Override
+    protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random) {
+      throw new UnsupportedOperationException("its files initialise it");
+    }
+
+    @Override
+    protected SSLEngine engineCreateSSLEngine() {
+      return tls.context().createSSLEngine();
+    }
+
+    @Override
+    protected SSLEngine engineCreateSSLEngine(String host, int port) {
+      return tls.context().createSSLEngine(host, port);
+    }
+
+    @Override
+    protected SSLSocketFactory engineGetSocketFactory() {
+      return tls.context().getSocketFactory();
+    }
+
+    @Override
+    protected SSLServerSocketFactory engineGetServerSocketFactory() {
+      return tls.context().getServerSocketFactory();
+    }
+
+    @Override
+    protected SSLSessionContext engineGetServerSessionContext() {
+      return tls.context().getServerSessionContext();
+    }
+
+    @Override
+    protected SSLSessionContext engineGetClientSessionContext() {
+      return tls.context().getClientSessionContext();
+    }
+  }
+}

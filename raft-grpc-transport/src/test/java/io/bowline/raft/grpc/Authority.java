@@ -1,0 +1,124 @@
+package io.bowline.raft.grpc;
+
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Date;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/** A certificate authority that writes PEM files, as an operator's would. */
+final class Authority {
+  /** The three files of one holder. */
+  record Held(Path certificate, Path key, Path authorities) {
+    static Held in(Path directory) throws IOException {
+      Files.createDirectories(directory);
+      return new Held(
+          directory.resolve("tls.crt"), directory.resolve("tls.key"), directory.resolve("ca.crt"));
+    }
+
+    Tls tls() {
+      return Tls.of(certificate, key, authorities);
+    }
+
+    Held trusting(Authority... all) throws IOException {
+      replace(
+          authorities,
+          Stream.of(all).map(authority -> authority.pem).collect(Collectors.joining()));
+      return this;
+    }
+  }
+
+  private static final AtomicLong SERIALS = new AtomicLong();
+
+  private final X500Name name;
+  private final KeyPair keys = pair("EC");
+  private final String pem;
+
+  Authority(String name) throws Exception {
+    this.name = new X500Name("CN=" + name);
+    this.pem =
+        signed(
+            begin(this.name, keys, -100, 100)
+                .addExtension(Extension.basicConstraints, true, new BasicConstraints(true)));
+  }
+
+  /** Valid from yesterday for a month; it trusts this authority. */
+  Held issue(Path directory, String... uris) throws Exception {
+    return issue(directory, "EC", -1, 30, uris).trusting(this);
+  }
+
+  /** Valid between those days, counted from now; whom it trusts stays as it is. */
+  Held issue(Path directory, String kind, int from, int to, String... uris) throws Exception {
+    KeyPair own = pair(kind);
+    X509v3CertificateBuilder certificate = begin(new X500Name("CN=somebody"), own, from, to);
+    if (uris.length > 0) {
+      GeneralName[] names =
+          Stream.of(uris)
+              .map(uri -> new GeneralName(GeneralName.uniformResourceIdentifier, uri))
+              .toArray(GeneralName[]::new);
+      certificate.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
+    }
+    Held held = Held.in(directory);
+    replace(held.certificate, signed(certificate));
+    replace(held.key, pem("PRIVATE KEY", own.getPrivate().getEncoded()));
+    return held;
+  }
+
+  private X509v3CertificateBuilder begin(X500Name subject, KeyPair of, int from, int to) {
+    return new JcaX509v3CertificateBuilder(
+        name,
+        BigInteger.valueOf(SERIALS.incrementAndGet()),
+        day(from),
+        day(to),
+        subject,
+        of.getPublic());
+  }
+
+  private static Date day(int fromNow) {
+    return Date.from(Instant.now().plus(Duration.ofDays(fromNow)));
+  }
+
+  private String signed(X509v3CertificateBuilder certificate) throws Exception {
+    return pem(
+        "CERTIFICATE",
+        certificate
+            .build(new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate()))
+            .getEncoded());
+  }
+
+  private static KeyPair pair(String kind) throws Exception {
+    return KeyPairGenerator.getInstance(kind).generateKeyPair();
+  }
+
+  private static String pem(String kind, byte[] der) {
+    return "-----BEGIN "
+        + kind
+        + "-----\n"
+        + Base64.getMimeEncoder().encodeToString(der)
+        + "\n-----END "
+        + kind
+        + "-----\n";
+  }
+
+  private static void replace(Path file, String text) throws IOException {
+    Files.move(
+        Files.writeString(file.resolveSibling("next"), text), file, StandardCopyOption.ATOMIC_MOVE);
+  }
+}

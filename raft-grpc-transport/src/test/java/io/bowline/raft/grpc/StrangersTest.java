@@ -1,0 +1,260 @@
+package io.bowline.raft.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.grpc.Authority.Held;
+import io.bowline.raft.grpc.ClientConnectionTest.Told;
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.transport.LocalNode;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Those who come to a node with TLS and do not belong: none reaches its host, and both sides say
+ * why.
+ */
+class StrangersTest {
+  @TempDir Path directory;
+  private final Authority ours = new Authority("ours");
+  private final Warnings ofTls = new Warnings(Tls.class);
+  private final Warnings ofTransport = new Warnings();
+  private final List<AutoCloseable> open = new ArrayList<>(List.of(ofTls, ofTransport));
+
+  StrangersTest() throws Exception {}
+
+  @AfterEach
+  void close() throws Exception {
+    for (AutoCloseable one : open) {
+      one.close();
+    }
+  }
+
+  private Tls tls(String uri) throws Exception {
+    return ours.issue(Files.createTempDirectory(directory, "holder"), "bowline://" + uri).tls();
+  }
+
+  private TestHost node(String id, UnaryOperator<GrpcTransport.Builder> more) throws Exception {
+    GrpcTransport.Builder builder =
+        GrpcTransport.builder().listen("127.0.0.1:0").tls(tls("test/node/" + id));
+    TestHost host =
+        TestHost.start(
+                more.apply(builder), new LocalNode(TestHost.CLUSTER, NodeId.of(id), 1, 1 << 20))
+            .serve();
+    open.add(host);
+    return host;
+  }
+
+  private GrpcClientTransport clients(GrpcClientTransport.Builder builder) {
+    GrpcClientTransport clients = builder.build();
+    open.add(clients);
+    return clients;
+  }
+
+  /** What the client is told, who never gets a hello. */
+  private String refusal(GrpcClientTransport.Builder client, String address) {
+    Told told = new Told();
+    clients(client).connect(address, told);
+    await().until(() -> !told.closed.isEmpty());
+    assertThat(told.opened).isFalse();
+    return told.closed.element();
+  }
+
+  private ClientReply answer(GrpcClientTransport.Builder client, TestHost node, GroupId group) {
+    Told told = new Told();
+    ClientTransport.Connection connection = clients(client).connect(node.transport.address(), told);
+    await().until(() -> told.opened);
+    connection.send(List.of(new ClientRequest.Query(1, group, 1_000_000, Payload.EMPTY)));
+    await().until(() -> !told.replies.isEmpty());
+    return told.replies.element();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ours, -30, -1, bowline://test/client/shop, it has expired",
+    "ours, 1, 30, bowline://test/client/shop, it is not valid yet",
+    "theirs, -1, 30, bowline://test/client/shop, no authority here vouches for it",
+    "ours, -1, 30, bowline://staging/client/shop, this is cluster 'staging'"
+  })
+  void aCertificateThatDoesNotHoldIsRefusedWithItsDates(
+      String issuer, int from, int to, String uri, String why) throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    Held held =
+        (issuer.equals("ours") ? ours : new Authority(issuer))
+            .issue(directory, "EC", from, to, uri)
+            .trusting(ours);
+
+    String told = refusal(GrpcClientTransport.builder().tls(held.tls()), node.transport.address());
+
+    assertThat(told).containsPattern("valid from 20.* to 20");
+    await().until(() -> !ofTls.of("is refused", "valid from 20", why).isEmpty());
+    assertThat(node.requests).hasValue(0);
+  }
+
+  @Test
+  void aClientTalksToNoNodeOfAnotherAuthority() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    Held wary =
+        ours.issue(directory, "bowline://test/client/shop").trusting(new Authority("theirs"));
+
+    assertThat(refusal(GrpcClientTransport.builder().tls(wary.tls()), node.transport.address()))
+        .contains("node 'n1'", "no authority here vouches for it");
+    await()
+        .until(
+            () -> !ofTransport.of("has refused this node", "node 'n1'", "valid from 20").isEmpty());
+  }
+
+  @Test
+  void plaintextAndTlsDoNotMeet() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    TestHost plain = TestHost.start("n2").serve();
+    open.add(plain);
+
+    assertThat(refusal(GrpcClientTransport.builder(), node.transport.address()))
+        .contains("is closed");
+    await().until(() -> !ofTransport.of("the other side speaks plaintext").isEmpty());
+    assertThat(
+            refusal(
+                GrpcClientTransport.builder().tls(tls("test/client/shop")),
+                plain.transport.address()))
+        .contains("it speaks plaintext");
+  }
+
+  @Test
+  void anOlderTlsIsRefused() throws Exception {
+    HostPort at = HostPort.parse("address", node("n1", builder -> builder).transport.address());
+    try (SSLSocket socket =
+        (SSLSocket)
+            tls("test/client/shop")
+                .context()
+                .getSocketFactory()
+                .createSocket(at.host(), at.port())) {
+      socket.setEnabledProtocols(new String[] {"TLSv1.2"});
+
+      assertThatThrownBy(socket::startHandshake).isInstanceOf(IOException.class);
+    }
+  }
+
+  /**
+   * Says hello as n2 on the service of peers, which no transport of ours would with that
+   * certificate.
+   */
+  private String helloAsN2(TestHost node, Tls with) throws Exception {
+    Gate gate = new Gate(with, null, Authorizer.ALL_GROUPS);
+    ManagedChannel channel = Channels.open(node.transport.address(), 1 << 20, gate);
+    open.add(channel::shutdownNow);
+    ClientCall<Outgoing, byte[]> call =
+        channel.newCall(
+            Methods.dialed(Methods.PEER, ConnectionKind.CONTROL.rpc()), Channels.OPTIONS);
+    CompletableFuture<String> ended = new CompletableFuture<>();
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            ended.complete(gate.describe(status, false));
+          }
+        },
+        new Metadata());
+    call.request(Integer.MAX_VALUE);
+    LocalNode n2 = new LocalNode(TestHost.CLUSTER, NodeId.of("n2"), 1, 1 << 20);
+    call.sendMessage(
+        WireCodec.encode(
+            List.of(new Packet.NodeHello(Handshake.PROTOCOL, n2, ConnectionKind.CONTROL.code()))));
+    return ended.get(20, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void nobodyIsAPeerButANodeUnderItsOwnId() throws Exception {
+    TestHost node = node("n1", builder -> builder.authenticator(Optional::of));
+    Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
+
+    assertThat(helloAsN2(node, tls("test/node/n3")))
+        .contains("it calls itself n2, and has the certificate of node 'n3'");
+    assertThat(helloAsN2(node, tls("test/client/n2"))).contains("only a node is a peer");
+    assertThat(helloAsN2(node, none)).contains("a peer needs a certificate");
+    assertThat(ofTransport.of("refused a peer")).hasSize(3);
+  }
+
+  @Test
+  void aTokenNamesAClientAndTheAuthorizerKeepsItToItsGroups() throws Exception {
+    TestHost node =
+        node(
+            "n1",
+            builder ->
+                builder
+                    .authenticator(
+                        token -> token.equals("secret") ? Optional.of("shop") : Optional.empty())
+                    .authorizer(
+                        (caller, group) ->
+                            caller.equals(new Caller(Caller.Role.CLIENT, "shop"))
+                                && group.equals(TestHost.GROUP)));
+    Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
+    String address = node.transport.address();
+
+    assertThat(refusal(GrpcClientTransport.builder().tls(none), address))
+        .contains("needs a certificate or a token");
+    assertThat(refusal(GrpcClientTransport.builder().tls(none).token(() -> "guess"), address))
+        .contains("its token proves nothing");
+    assertThat(
+            answer(
+                    GrpcClientTransport.builder().tls(none).token(() -> "secret"),
+                    node,
+                    GroupId.of("payroll"))
+                .toString())
+        .contains("client 'shop' may not use group 'payroll'");
+    assertThat(
+            answer(GrpcClientTransport.builder().tls(tls("test/client/blog")), node, TestHost.GROUP)
+                .toString())
+        .contains("client 'blog' may not use");
+    assertThat(node.requests).hasValue(0);
+
+    answer(GrpcClientTransport.builder().tls(none).token(() -> "secret"), node, TestHost.GROUP);
+    answer(GrpcClientTransport.builder().tls(tls("test/client/shop")), node, TestHost.GROUP);
+    assertThat(node.requests).hasValue(2);
+  }
+
+  @Test
+  void withoutAnAuthenticatorNobodyGetsInWithoutACertificate() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
+
+    refusal(
+        GrpcClientTransport.builder().tls(none).token(() -> "secret"), node.transport.address());
+
+    assertThat(node.requests).hasValue(0);
+  }
+
+  @Test
+  void whoListensInPlaintextBeyondItsMachineIsWarned() throws IOException {
+    open.add(TestHost.start("n1", "127.0.0.1:0", TestHost.CLUSTER, 1 << 20));
+    open.add(TestHost.start("n2", "0.0.0.0:0", TestHost.CLUSTER, 1 << 20));
+
+    assertThat(ofTransport.of("listens without TLS"))
+        .singleElement()
+        .asString()
+        .contains("node n2");
+  }
+}

@@ -1,0 +1,117 @@
+package io.bowline.raft.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.grpc.Authority.Held;
+import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.model.ConfigException;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.transport.LocalNode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The files of a {@link Tls}: at first, and when they change. */
+class TlsFilesTest {
+  private static final String N1 = "bowline://test/node/n1";
+
+  @TempDir Path directory;
+  private final Authority authority = new Authority("ours");
+
+  TlsFilesTest() throws Exception {}
+
+  @ParameterizedTest
+  @ValueSource(strings = {"EC", "RSA", "Ed25519"})
+  void keysOfEachKindAreRead(String kind) throws Exception {
+    assertThat(authority.issue(directory, kind, -1, 30, N1).trusting(authority).tls().daysLeft())
+        .isCloseTo(30, within(0.01));
+  }
+
+  @Test
+  void allThatIsWrongIsSaidAtOnce() throws Exception {
+    Held nameless = authority.issue(directory.resolve("a"), N1, "bowline://test/node/n2");
+    Held other = authority.issue(directory.resolve("b"), N1);
+
+    assertThatThrownBy(() -> Tls.of(nameless.certificate(), other.key(), directory.resolve("none")))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContainingAll(
+            "3 problems",
+            "tls.key is not the key of the certificate",
+            "none cannot be read",
+            "needs exactly one alternative name");
+    assertThatThrownBy(() -> Tls.of(other.key(), other.key(), other.authorities()))
+        .hasMessageContaining("has no BEGIN CERTIFICATE");
+    assertThatThrownBy(() -> Tls.of(other.certificate(), other.certificate(), other.authorities()))
+        .hasMessageContaining("openssl pkcs8");
+  }
+
+  @Test
+  void aNodeDoesNotStartWithAnothersCertificate() throws Exception {
+    GrpcTransport.Builder builder =
+        GrpcTransport.builder().listen("127.0.0.1:0").tls(authority.issue(directory, N1).tls());
+
+    assertThatThrownBy(
+            () ->
+                TestHost.start(
+                    builder, new LocalNode(TestHost.CLUSTER, NodeId.of("n2"), 1, 1 << 20)))
+        .hasMessageContainingAll(
+            "certificate is of node 'n1'", "give it one for bowline://test/node/n2");
+  }
+
+  @Test
+  void tokensAndRightsNeedTls() {
+    assertThatThrownBy(() -> GrpcClientTransport.builder().token(() -> "secret").build())
+        .hasMessageContaining("set tls");
+    assertThatThrownBy(
+            () ->
+                GrpcTransport.builder()
+                    .listen("127.0.0.1:0")
+                    .authorizer(Authorizer.ALL_GROUPS)
+                    .build())
+        .hasMessageContaining("set tls");
+  }
+
+  @Test
+  void newFilesAreTakenOnlyIfTheyFitHoldAndNameTheSameHolder() throws Exception {
+    Tls tls = authority.issue(directory, "EC", -95, 5, N1).trusting(authority).tls();
+    try (Warnings warnings = new Warnings(Tls.class)) {
+      Runnable unwatch = tls.watch();
+      try {
+        await().until(() -> !warnings.of("renew the certificate", "node 'n1'").isEmpty());
+        authority.issue(directory, "EC", -1, 40, "bowline://test/node/n2");
+        await().until(() -> !warnings.of("are not taken", "they are of node 'n2'").isEmpty());
+        authority.issue(directory, "EC", 1, 50, N1);
+        await()
+            .until(() -> !warnings.of("a new certificate is not taken", "not valid yet").isEmpty());
+        assertThat(tls.daysLeft()).isLessThan(6);
+
+        authority.issue(directory, "EC", -1, 60, N1);
+        await().until(() -> tls.daysLeft() > 59);
+      } finally {
+        unwatch.run();
+      }
+    }
+  }
+
+  @Test
+  void aStrangerWhoChoosesItsWordsGetsTenLinesAMinute() {
+    AtomicLong now = new AtomicLong();
+    RepeatedWarnings bounded = new RepeatedWarnings(GuardedLog.of(TlsFilesTest.class), now::get);
+    try (Warnings warnings = new Warnings(TlsFilesTest.class)) {
+      IntStream.range(0, 1_000).forEach(i -> bounded.warnInSum("refused", "name " + i / 2));
+      assertThat(warnings.of("refused")).hasSize(10);
+
+      now.addAndGet(Duration.ofMinutes(1).toNanos());
+      bounded.warnInSum("refused", "the next");
+      assertThat(warnings.of("the next", "suppressedBefore=981")).hasSize(1);
+    }
+  }
+}
