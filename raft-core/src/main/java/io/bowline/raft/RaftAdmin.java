@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.CatchUp;
 import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.GroupSettings;
@@ -10,14 +11,17 @@ import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.runtime.Backup;
 import io.bowline.raft.runtime.MemberDesk;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.threads.StackRoom;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -315,6 +319,22 @@ public final class RaftAdmin {
     StackRoom.require();
     CompletableFuture<TransferOutcome> told = new CompletableFuture<>();
     runtime.leadership().transfer(to, told::complete);
+    return told;
+  }
+
+  /**
+   * Takes a snapshot on this node, whichever its role, and writes it to a sink while the group
+   * serves (docs/operations/backup.md). It holds what this node has applied; on the leader, all
+   * that it has acknowledged before this call. Both must be done in the time of {@link #within}.
+   *
+   * @param sink is written and flushed on a thread of the host, and may block; it is not closed
+   * @return what became of it
+   */
+  public CompletableFuture<BackupOutcome> backup(OutputStream sink) {
+    StackRoom.require();
+    CompletableFuture<BackupOutcome> told = new CompletableFuture<>();
+    long nanos = Math.min(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.DAYS.toNanos(365));
+    Backup.begin(runtime, Objects.requireNonNull(sink, "sink"), nanos, told::complete);
     return told;
   }
 

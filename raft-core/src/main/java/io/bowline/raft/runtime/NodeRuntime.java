@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeRuntime {
   private final GroupId group;
   private final NodeId self;
-  private final NodeSetup setup;
+  final NodeSetup setup;
   private final RaftStorage storage;
   private final SharedParts shared;
   private final NodeStages stages;

@@ -2,7 +2,10 @@ package io.bowline.raft.storage.directory;
 
 import java.io.IOException;
 
-/** {@link Renewal} or {@link Recovery} does not do what was asked for, and has changed nothing. */
+/**
+ * {@link Renewal}, {@link Recovery} or {@link Restoration} does not do what was asked for, and has
+ * changed nothing.
+ */
 public final class DirectoryRefusedException extends IOException {
   private static final long serialVersionUID = 1L;
 
@@ -10,6 +13,8 @@ public final class DirectoryRefusedException extends IOException {
   public enum Reason {
     /** There is no identity. */
     NO_DIRECTORY,
+    /** A backup is restored into an empty directory only. */
+    NOT_EMPTY,
     /** A living process has it open. */
     RUNNING,
     /** It was never complete under a founding: there is no group to recover from it. */

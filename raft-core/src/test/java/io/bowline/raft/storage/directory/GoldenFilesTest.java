@@ -122,6 +122,15 @@ class GoldenFilesTest {
   }
 
   @Test
+  void aBackupIsTheGoldenOneAndIsRestored() throws Exception {
+    requireGolden("backup", RestorationTest.backup());
+
+    CrashDisk disk = new CrashDisk();
+    RestorationTest.restore(load(GOLDEN.resolve("backup.hex")), disk);
+    RestorationTest.requireRestored(disk);
+  }
+
+  @Test
   void theGoldenFilesAreReadBack() throws Exception {
     CrashDisk disk = twoStarts();
     for (Map.Entry<String, Path> file : FILES.entrySet()) {

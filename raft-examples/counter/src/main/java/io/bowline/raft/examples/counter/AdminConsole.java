@@ -11,6 +11,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.TransferOutcome;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +25,7 @@ import java.util.function.Consumer;
 final class AdminConsole {
   static final String HELP =
       """
-      members | cancel | transfer [ID]
+      members | cancel | transfer [ID] | backup FILE
       add ID HOST:PORT | add-learner ID HOST:PORT | replace OLD ID HOST:PORT | move ID HOST:PORT
       promote ID | demote ID | remove ID | remove-learner ID | describe ID PRIORITY [ATTRIBUTE...]
       set session-seconds|sessions|replies-per-session|reply-bytes|lease-millis NUMBER
@@ -71,6 +72,9 @@ final class AdminConsole {
     } else if (words.equals(List.of("cancel"))) {
       admin.cancel();
       return completedFuture("the wish that waits here, if any, is cancelled");
+    }
+    if (words.size() == 2 && words.get(0).equals("backup")) {
+      return BackupFile.write(admin, Path.of(words.get(1)));
     }
     if (!words.isEmpty() && words.get(0).equals("transfer") && words.size() <= 2) {
       return (words.size() == 1 ? admin.transfer() : admin.transfer(id(words, 1)))

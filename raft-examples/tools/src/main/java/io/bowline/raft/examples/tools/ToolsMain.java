@@ -19,7 +19,8 @@ import picocli.CommandLine.Command;
       SnapshotCommand.class,
       LogCommand.class,
       RenewCommand.class,
-      RecoverCommand.class
+      RecoverCommand.class,
+      RestoreCommand.class
     },
     description = "The simulator of Bowline at work, and what is done to a stopped directory.")
 final class ToolsMain {

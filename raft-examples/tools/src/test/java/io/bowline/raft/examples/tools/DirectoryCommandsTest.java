@@ -85,6 +85,18 @@ class DirectoryCommandsTest {
   }
 
   @Test
+  void restoreRefusesWhatIsNoBackupAndWhatIsNotEmpty(@TempDir Path elsewhere) throws IOException {
+    Path text = Files.writeString(elsewhere.resolve("notes"), "these are thirty bytes of text");
+    String restore = "restore --cluster shop --group g --node n1 --address there:1 ";
+
+    ends(restore + elsewhere.resolve("none"), 2, "cannot be read");
+    ends(restore.replace("there:1", "there") + text, 2, "give host:port");
+    ends(restore + text, 1, "that is no backup");
+    member().close();
+    ends(restore + text, 1, "restore into an empty directory");
+  }
+
+  @Test
   void recoverNamesWhatItDropsBeforeItIsDone() throws IOException {
     RaftStorage running = member();
     ends("recover", 1, "RUNNING: ");

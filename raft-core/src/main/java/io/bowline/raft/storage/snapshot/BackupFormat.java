@@ -1,0 +1,132 @@
+package io.bowline.raft.storage.snapshot;
+
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.NewerFormatException;
+import io.bowline.raft.model.SnapshotMeta;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.util.function.UnaryOperator;
+import java.util.zip.CRC32C;
+
+/**
+ * A snapshot as a stream that leaves its node (docs/design/snapshot-format.md): a header, the
+ * snapshot's file, and a checksum of both. The file's own checksums leave out its padding.
+ */
+public final class BackupFormat {
+  private static final long MAGIC = 0x314b434142574f42L; // "BOWBACK1"
+  private static final int VERSION = 1;
+  private static final int HEADER_BYTES = 24;
+  private static final int HEADER_CRC_AT = 20;
+  private static final String TEMP = "backup.tmp";
+
+  private BackupFormat() {}
+
+  /** Takes the bytes of a backup. */
+  @FunctionalInterface
+  public interface Sink {
+    /** The array is its own. */
+    void write(byte[] bytes) throws IOException;
+  }
+
+  /** Writes that snapshot; each chunk is checked before it leaves. Returns the bytes written. */
+  public static long write(SnapshotReader snapshot, Sink sink) throws IOException {
+    CRC32C all = new CRC32C();
+    byte[] first = new byte[HEADER_BYTES];
+    ByteBuffer header = little(first).putLong(MAGIC).putInt(VERSION).putLong(snapshot.bytes());
+    header.putInt(Fields.checksum(header, 0, HEADER_CRC_AT, new CRC32C()));
+    all.update(first);
+    sink.write(first);
+    for (long offset = 0; offset < snapshot.bytes(); ) {
+      ByteBuffer chunk = snapshot.chunk(offset).view();
+      byte[] bytes = new byte[chunk.remaining()];
+      chunk.get(bytes);
+      all.update(bytes);
+      sink.write(bytes);
+      offset += bytes.length;
+    }
+    sink.write(little(new byte[Integer.BYTES]).putInt((int) all.getValue()).array());
+    return HEADER_BYTES + snapshot.bytes() + Integer.BYTES;
+  }
+
+  /**
+   * Makes of a backup the snapshot of another group, without its sessions. It takes twice its size
+   * of the disk until this returns.
+   *
+   * @param directory of the snapshots; what a failure leaves there is for the caller to remove
+   * @param anew what the snapshot shall stand for, of what it stood for
+   * @throws IOException if the backup is not whole, or is of a newer version
+   */
+  public static SnapshotMeta adopt(
+      InputStream backup, Disk disk, Path directory, UnaryOperator<SnapshotMeta> anew)
+      throws IOException {
+    disk.createDirectories(directory);
+    Path temp = directory.resolve(TEMP);
+    SnapshotMeta meta;
+    try (DiskFile copy = disk.create(temp)) {
+      unpack(backup, copy);
+      SnapshotReader reader = new SnapshotReader("the backup", copy, SnapshotPace.FREE, () -> {});
+      meta = anew.apply(reader.meta());
+      try (SnapshotWriter writer =
+          new SnapshotFiles(disk, directory, 0).create(meta, SnapshotPace.FREE)) {
+        try (OutputStream state = writer.state(reader.compression())) {
+          reader.state().transferTo(state);
+        }
+        reader.verify();
+        writer.publish();
+      }
+    }
+    disk.delete(temp);
+    disk.syncDirectory(directory);
+    return meta;
+  }
+
+  private static void unpack(InputStream backup, DiskFile to) throws IOException {
+    CRC32C all = new CRC32C();
+    byte[] header = next(backup, HEADER_BYTES);
+    all.update(header);
+    long length = length(little(header));
+    for (long at = 0; at < length; ) {
+      byte[] part = next(backup, (int) Math.min(SnapshotChunk.MOST_BYTES, length - at));
+      all.update(part);
+      to.write(ByteBuffer.wrap(part), at);
+      at += part.length;
+    }
+    if (little(next(backup, Integer.BYTES)).getInt() != (int) all.getValue()
+        || backup.read() >= 0) {
+      throw new StorageException("the backup fails its checksum: restore another copy of it");
+    }
+  }
+
+  private static long length(ByteBuffer header) throws StorageException {
+    if (header.getLong(0) != MAGIC
+        || header.getInt(HEADER_CRC_AT)
+            != Fields.checksum(header, 0, HEADER_CRC_AT, new CRC32C())) {
+      throw new StorageException(
+          "that is no backup, or its header is damaged: give what RaftAdmin.backup has written");
+    }
+    int version = header.getInt(Long.BYTES);
+    if (version != VERSION) {
+      throw new StorageException(new NewerFormatException("a backup of version " + version));
+    }
+    return header.getLong(Long.BYTES + Integer.BYTES);
+  }
+
+  private static byte[] next(InputStream backup, int count) throws IOException {
+    byte[] bytes = backup.readNBytes(count);
+    if (bytes.length < count) {
+      throw new StorageException("the backup is cut short: restore one whose outcome was Written");
+    }
+    return bytes;
+  }
+
+  private static ByteBuffer little(byte[] bytes) {
+    return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+  }
+}

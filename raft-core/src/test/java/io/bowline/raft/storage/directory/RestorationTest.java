@@ -1,0 +1,176 @@
+package io.bowline.raft.storage.directory;
+
+import static io.bowline.raft.storage.directory.Fixture.DIRECTORY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.snapshot.BackupFormat;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.storage.snapshot.SnapshotReader;
+import io.bowline.raft.storage.snapshot.Snapshots;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+
+/** A backup becomes the directory of a new group, or nothing does. */
+class RestorationTest {
+  static final Restoration.Wish WISH =
+      new Restoration.Wish(
+          Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, "there:1", GroupSettings.defaults());
+  private static final EntryId LAST = new EntryId(7, 3);
+
+  private final CrashDisk disk = new CrashDisk();
+  private final byte[] backup = backup();
+
+  RestorationTest() throws IOException {}
+
+  /** Of a snapshot with sessions. */
+  static byte[] backup() throws IOException {
+    SnapshotFiles files = Snapshots.on(new CrashDisk());
+    Snapshots.publish(files, LAST.index(), 40, 24);
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (SnapshotReader reader = files.open(LAST, Snapshots.FREE)) {
+      assertThat(BackupFormat.write(reader, out::write)).isEqualTo(out.size());
+    }
+    return out.toByteArray();
+  }
+
+  static Restoration.Result restore(byte[] backup, CrashDisk to) throws IOException {
+    return Restoration.restore(
+        new ByteArrayInputStream(backup),
+        to,
+        DIRECTORY,
+        WISH,
+        new SplittableRandom(to.operations()));
+  }
+
+  static void requireRestored(CrashDisk on) throws IOException {
+    try (RaftStorage storage = Fixture.resume(on);
+        SnapshotReader snapshot =
+            Objects.requireNonNull(storage.snapshots()).open(LAST, Snapshots.FREE)) {
+      assertThat(storage.identity().founding())
+          .isEqualTo(Founding.complete(snapshot.meta().founding()));
+      assertThat(snapshot.meta().founding().describe()).containsExactly("n1 VOTER there:1");
+      assertThat(snapshot.meta().replicatedTime()).isEqualTo(7_000);
+      assertThat(snapshot.sessions()).isEmpty();
+      assertThat(snapshot.state()).hasBinaryContent(Snapshots.content(-7, 24));
+      assertThat(storage.log().before()).isEqualTo(LAST);
+      assertThat(storage.ballot().term()).isEqualTo(LAST.term());
+    }
+  }
+
+  private void isRefused(byte[] bad, String saying) {
+    CrashDisk fresh = new CrashDisk();
+    assertThatThrownBy(() -> restore(bad, fresh))
+        .isInstanceOf(StorageException.class)
+        .hasMessageMatching(saying);
+    assertThat(fresh.used()).as("bytes that are left").isZero();
+  }
+
+  @Test
+  void stateAndTimeGoOnInAnotherFoundingWithoutSessions() throws IOException {
+    Restoration.Result done = restore(backup, disk);
+
+    assertThat(done.from())
+        .isEqualTo(FoundingId.of(Snapshots.meta(7).founding()))
+        .isNotEqualTo(done.identity().founding().id());
+    requireRestored(disk.afterPowerCut(false));
+  }
+
+  @Test
+  void aSnapshotThatIsLostBeforeTheFirstStartLeavesNoEmptyGroup() throws IOException {
+    restore(backup, disk);
+    disk.spoil(Snapshots.file(7), new byte[16_384]);
+
+    try (RaftStorage storage = Fixture.resume(disk)) {
+      assertThat(storage.log().before())
+          .as("its node halts: no state stands for that")
+          .isEqualTo(LAST);
+    }
+  }
+
+  @Test
+  void aFlippedByteIsRefusedWhereverItIs() {
+    for (int at = 0; at < backup.length; at += at < 200 || at > backup.length - 20 ? 1 : 13) {
+      byte[] bad = backup.clone();
+      bad[at] ^= 0x10;
+      isRefused(bad, ".*(header is damaged|fails its checksum).*");
+    }
+  }
+
+  @Test
+  void soIsOneThatIsCutShortOrGoesOn() {
+    for (int length : new int[] {0, 23, 24, 4_120, backup.length - 4, backup.length - 1}) {
+      isRefused(Arrays.copyOf(backup, length), ".*cut short.*");
+    }
+    isRefused(Arrays.copyOf(backup, backup.length + 1), ".*fails its checksum.*");
+  }
+
+  /** The first field of the snapshot's first chunk, with all three checksums over it mended. */
+  @Test
+  void soIsOneOfAHigherFeatureLevel() {
+    ByteBuffer newer = ByteBuffer.wrap(backup.clone()).order(ByteOrder.LITTLE_ENDIAN);
+    int chunk = 24;
+    newer.putInt(chunk + 64, Membership.FEATURE_LEVEL + 1);
+    newer.putInt(
+        chunk + 44, Fields.checksum(newer, chunk + 64, newer.getInt(chunk + 40), new CRC32C()));
+    newer.putInt(chunk + 60, Fields.checksum(newer, chunk, 60, new CRC32C()));
+    newer.putInt(backup.length - 4, Fields.checksum(newer, 0, backup.length - 4, new CRC32C()));
+
+    isRefused(newer.array(), ".*needs feature level 2.*");
+  }
+
+  @Test
+  void aDirectoryThatHoldsSomethingIsLeftAlone() throws IOException {
+    restore(backup, disk);
+    int before = disk.operations();
+
+    assertThatThrownBy(() -> restore(backup, disk))
+        .isInstanceOf(DirectoryRefusedException.class)
+        .hasMessageContaining("restore into an empty directory");
+    assertThat(disk.operations()).isEqualTo(before);
+  }
+
+  @Test
+  void aFullDiskLeavesNothing() {
+    disk.limitTo(20_000);
+
+    assertThatThrownBy(() -> restore(backup, disk)).isInstanceOf(StorageException.class);
+    assertThat(disk.used()).isZero();
+  }
+
+  @Test
+  void afterAPowerCutAtAnyWriteItIsWholeOrDoesNotStartAndIsDoneAgain() throws IOException {
+    restore(backup, disk);
+    for (int cut = 0; cut < disk.operations(); cut++) {
+      CrashDisk struck = new CrashDisk();
+      struck.cutBefore(cut);
+      assertThatThrownBy(() -> restore(backup, struck)).isInstanceOf(CrashDisk.PowerCut.class);
+      for (CrashDisk left : List.of(struck.afterPowerCut(false), struck.afterPowerCut(true))) {
+        if (!Fixture.on(left).exists() || Fixture.on(left).owner().fenced()) {
+          assertThatThrownBy(() -> Fixture.resume(left))
+              .hasMessageMatching(".*(holds no storage|a restore was begun).*");
+          restore(backup, left);
+        }
+        requireRestored(left);
+      }
+    }
+  }
+}
