@@ -27,6 +27,7 @@ import picocli.CommandLine.Spec;
     name = "simulate",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
+    subcommands = MergeCommand.class,
     description = {
       "Runs shipped nodes, logs and clients in a simulated world of faults, one seed a run, and",
       "checks each event. Exit code: 0 nothing found, 1 a check has fired or a rare event that is",
@@ -74,6 +75,26 @@ final class SimulateCommand implements Callable<Integer> {
       description = "Where shrunk plans go.")
   Path output = Path.of("target", "simulate");
 
+  @Option(
+      names = "--parts",
+      paramLabel = "N",
+      defaultValue = "1",
+      description = "Cuts --seeds into so many parts, and runs one of them.")
+  int parts = 1;
+
+  @Option(
+      names = "--part",
+      paramLabel = "I",
+      defaultValue = "${env:JOB_COMPLETION_INDEX:-0}",
+      description = "Which one, from 0; by default JOB_COMPLETION_INDEX.")
+  int part;
+
+  @Option(
+      names = "--summary",
+      paramLabel = "DIR",
+      description = "Where the sums of --seeds go, for merge.")
+  @Nullable Path summary;
+
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
   @Override
@@ -86,6 +107,9 @@ final class SimulateCommand implements Callable<Integer> {
     if (workers < 1) {
       throw wrong("--workers=" + workers + ": at least 1");
     }
+    if (seeds == null && (parts != 1 || summary != null)) {
+      throw wrong("--parts and --summary are of a block: give --seeds");
+    }
     Aftermath aftermath = new Aftermath(html, shrink, output);
     String again = replay;
     if (again != null) {
@@ -93,6 +117,7 @@ final class SimulateCommand implements Callable<Integer> {
     }
     CampaignReport report = campaign();
     System.out.print(report.format());
+    summarize(report);
     CampaignFailure failure = report.failure();
     if (failure != null) {
       aftermath.show(failure);
@@ -123,7 +148,7 @@ final class SimulateCommand implements Callable<Integer> {
       total = (long) (time * 60);
       campaign.during(first, Duration.ofMillis((long) (time * 60_000)));
     } else {
-      long[] block = block(String.valueOf(seeds));
+      long[] block = ownPart();
       first = block[0];
       total = block[1] - block[0] + 1;
       campaign.seeds(block[0], block[1]);
@@ -145,6 +170,35 @@ final class SimulateCommand implements Callable<Integer> {
             state.simulatedNanos() / 3_600e9,
             state.faults(),
             state.operations()));
+  }
+
+  private long[] ownPart() {
+    long[] all = block(String.valueOf(seeds));
+    if (parts == 1) {
+      return all;
+    }
+    if (parts < 1 || parts - 1 > all[1] - all[0] || part < 0 || part >= parts) {
+      throw wrong(
+          "--part="
+              + part
+              + " of --parts="
+              + parts
+              + ": no more parts than seeds, and one of them from 0");
+    }
+    return new long[] {
+      Summary.firstOf(all[0], all[1], part, parts),
+      Summary.firstOf(all[0], all[1], part + 1, parts) - 1
+    };
+  }
+
+  private void summarize(CampaignReport report) throws IOException {
+    if (summary != null) {
+      long[] all = block(String.valueOf(seeds));
+      String options =
+          (nodes == 0 ? "" : " --nodes " + nodes)
+              + (only.isEmpty() ? "" : " --only " + String.join(",", only));
+      Summary.of(all[0], all[1], parts == 1 ? 0 : part, parts, options, report).write(summary);
+    }
   }
 
   private long[] block(String text) {

@@ -1,0 +1,5 @@
+# From raft-examples/tools, behind `mvn package`: docker build -f kubernetes/Dockerfile -t bowline-tools .
+FROM eclipse-temurin:17-jre
+COPY target/raft-examples-tools-*-all.jar /tools.jar
+USER 10001
+ENTRYPOINT ["java", "-XX:MaxRAMPercentage=75", "-jar", "/tools.jar"]

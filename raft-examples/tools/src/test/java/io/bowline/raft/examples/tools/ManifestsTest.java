@@ -1,0 +1,84 @@
+package io.bowline.raft.examples.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.Test;
+import org.yaml.snakeyaml.Yaml;
+import picocli.CommandLine;
+
+/** The manifests are what Kubernetes' model knows, field by field, and their commands are ours. */
+class ManifestsTest {
+  /** The model would keep what it does not know among its additional properties. */
+  private static final ObjectMapper STRICT =
+      new ObjectMapper()
+          .setAnnotationIntrospector(
+              new JacksonAnnotationIntrospector() {
+                private static final long serialVersionUID = 1L;
+
+                @Override
+                public Boolean hasAnySetter(Annotated any) {
+                  return false;
+                }
+              });
+
+  private static String text(String file) throws IOException {
+    return Files.readString(Path.of("kubernetes", file));
+  }
+
+  private static List<Object> read(String yaml) {
+    return StreamSupport.stream(new Yaml().loadAll(yaml).spliterator(), false)
+        .map(ManifestsTest::resource)
+        .toList();
+  }
+
+  private static Object resource(Object document) {
+    Class<?> kind =
+        "Job".equals(((Map<?, ?>) document).get("kind")) ? Job.class : PersistentVolumeClaim.class;
+    return STRICT.convertValue(document, kind);
+  }
+
+  private static CommandLine.ParseResult command(Job job) {
+    List<String> words = job.getSpec().getTemplate().getSpec().getContainers().get(0).getArgs();
+    return ToolsMain.commandLine().parseArgs(words.toArray(String[]::new)).subcommand();
+  }
+
+  @Test
+  void theCampaignHasAsManyPodsAsParts() throws IOException {
+    Job campaign = (Job) read(text("campaign.yaml")).get(1);
+
+    assertThat(campaign.getSpec().getCompletionMode()).isEqualTo("Indexed");
+    assertThat(command(campaign).matchedOptionValue("--parts", 0))
+        .isEqualTo(campaign.getSpec().getCompletions());
+  }
+
+  @Test
+  void theMergeReadsWhereThePartsWrite() throws IOException {
+    Job campaign = (Job) read(text("campaign.yaml")).get(1);
+    Job merge = (Job) read(text("merge.yaml")).get(0);
+
+    Path written = command(campaign).matchedOptionValue("--summary", Path.of(""));
+    assertThat(command(merge).subcommand().matchedPositionalValue(0, Path.of("none")))
+        .isEqualTo(written);
+    assertThat(merge.getSpec().getTemplate().getSpec().getVolumes())
+        .isEqualTo(campaign.getSpec().getTemplate().getSpec().getVolumes());
+  }
+
+  @Test
+  void aFieldThatIsMisspeltFails() throws IOException {
+    String misspelt = text("campaign.yaml").replace("mountPath", "mountedAt");
+
+    assertThatThrownBy(() -> read(misspelt)).hasMessageContaining("mountedAt");
+  }
+}
