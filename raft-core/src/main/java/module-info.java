@@ -3,7 +3,7 @@
 module io.bowline.raft {
   requires jdk.unsupported; // to write past the page cache
   requires org.slf4j;
-  requires static jdk.jfr;
+  requires jdk.jfr;
   requires static transitive org.jspecify;
 
   exports io.bowline.raft;
