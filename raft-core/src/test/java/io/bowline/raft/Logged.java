@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
+import ch.qos.logback.core.read.ListAppender;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -13,18 +13,26 @@ import org.slf4j.LoggerFactory;
 /**
  * The messages of the library while it is open, as a pattern of {@code %level %msg} prints them.
  */
-final class Logged extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+final class Logged implements AutoCloseable {
+  static {
+    readLogback();
+  }
+
   private final Logger logger = (Logger) LoggerFactory.getLogger("io.bowline");
+  private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
   final List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
 
   Logged() {
-    start();
-    logger.addAppender(this);
+    appender.list = events;
+    appender.start();
+    logger.addAppender(appender);
   }
 
-  @Override
-  protected void append(ILoggingEvent event) {
-    events.add(event);
+  /** The library is a module, and requires no binding of slf4j. */
+  private static void readLogback() {
+    ModuleLayer.boot().modules().stream()
+        .filter(module -> module.getName().startsWith("ch.qos.logback"))
+        .forEach(Logged.class.getModule()::addReads);
   }
 
   /** Those that hold that text. */
@@ -45,7 +53,6 @@ final class Logged extends AppenderBase<ILoggingEvent> implements AutoCloseable 
 
   @Override
   public void close() {
-    logger.detachAppender(this);
-    stop();
+    logger.detachAppender(appender);
   }
 }
