@@ -10,7 +10,7 @@ public sealed interface BackupOutcome {
    */
   record Written(long index, long bytes) implements BackupOutcome {}
 
-  /** What the sink has got is no backup, and a restore refuses it. */
+  /** There is none: a restore refuses the bytes that the sink has got. */
   record NotWritten(Reason reason, String detail) implements BackupOutcome {}
 
   /** Why there is none. */
