@@ -26,11 +26,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of a group's members (Raft paper §6) and transfers, by its leader. One wish runs at a
- * time; it goes on until it is done, refused, or out of time. A wish whose outcome is {@link
- * MembershipOutcome.Unknown} is asked again, of whoever leads, with {@link #at}: it goes on where
- * it was, and nothing is done twice. Immutable and safe from any thread; no method blocks. Each
- * future completes once, never exceptionally, on the callback executor.
+ * Changes of a group's members (Raft paper §6) and transfers, by its leader; backups, by any
+ * member. One wish runs at a time; it goes on until it is done, refused, or out of time. A wish
+ * whose outcome is {@link MembershipOutcome.Unknown} is asked again, of whoever leads, with {@link
+ * #at}: it goes on where it was, and nothing is done twice. Immutable and safe from any thread; no
+ * method blocks. Each future completes once, never exceptionally, on the callback executor.
  */
 public final class RaftAdmin {
 

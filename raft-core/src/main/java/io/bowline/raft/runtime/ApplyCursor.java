@@ -308,11 +308,6 @@ final class ApplyCursor implements Applier.Commands {
     return decoding;
   }
 
-  /** Commands that had an effect. */
-  long commands() {
-    return commands;
-  }
-
   /** Tells the commands that had an effect, and why others had none. */
   void measure(NodeMetrics metrics) {
     metrics.add("bowline.apply.commands.total", commands);

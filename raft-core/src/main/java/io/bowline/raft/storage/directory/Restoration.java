@@ -148,7 +148,7 @@ public final class Restoration {
       InputStream backup, Disk disk, Path directory, Wish wish, RandomGenerator random)
       throws IOException {
     Member self = Member.voter(wish.node(), wish.address()).named(Incarnation.draw(random));
-    publish(
+    StoppedDirectory.replace(
         disk,
         directory,
         identity(wish, new Membership(List.of(self), wish.settings()), random)
@@ -178,7 +178,7 @@ public final class Restoration {
         PeersFile.encode(identity.incarnation(), Map.of()));
     beginLog(disk, directory.resolve(SegmentedStorage.LOG), identity, meta, random);
     disk.syncDirectory(directory);
-    publish(disk, directory, identity);
+    StoppedDirectory.replace(disk, directory, identity);
     return new Result(identity, meta.last(), from[0]);
   }
 
@@ -219,18 +219,12 @@ public final class Restoration {
         random.nextLong());
   }
 
-  private static void publish(Disk disk, Path directory, Identity identity) throws IOException {
-    Path next = directory.resolve(IdentityFile.NEXT);
-    WholeFile.write(disk, next, IdentityFile.encode(identity));
-    WholeFile.publish(disk, next, directory.resolve(IdentityFile.NAME));
-  }
-
   /** The identity goes last, for it says whose all the rest is; and is fenced first. */
   private static void clear(Disk disk, Path directory) throws IOException {
     Path identity = directory.resolve(IdentityFile.NAME);
     Identity found = disk.exists(identity) ? IdentityFile.read(disk, identity) : null;
     if (found != null && !found.fenced()) {
-      publish(disk, directory, found.fencedBecause(FENCE));
+      StoppedDirectory.replace(disk, directory, found.fencedBecause(FENCE));
     }
     for (Path part : parts(directory)) {
       for (String name : disk.list(part)) {

@@ -88,6 +88,8 @@ final class StoppedDirectory implements Closeable {
   /** From here on it starts no more until {@link #end}; it has that ballot, and has met nobody. */
   void begin(Identity next, String command, Ballot ballot, long commit) throws IOException {
     replace(
+        disk,
+        path,
         next.fencedBecause("`tools " + command + "` was begun and has not ended: run it again"));
     BallotFile.create(disk, path, next, ballot, Hints.ofWhole(0, commit));
     WholeFile.write(
@@ -97,10 +99,11 @@ final class StoppedDirectory implements Closeable {
 
   /** All else is durable. */
   void end(Identity next) throws IOException {
-    replace(next.unfenced());
+    replace(disk, path, next.unfenced());
   }
 
-  private void replace(Identity next) throws IOException {
+  /** That identity takes the place of the one that is there, if any, durably. */
+  static void replace(Disk disk, Path path, Identity next) throws IOException {
     Path temp = path.resolve(IdentityFile.NEXT);
     WholeFile.write(disk, temp, IdentityFile.encode(next));
     WholeFile.publish(disk, temp, path.resolve(IdentityFile.NAME));
