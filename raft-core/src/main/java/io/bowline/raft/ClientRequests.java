@@ -8,6 +8,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.runtime.Foreign;
 import io.bowline.raft.runtime.NodeEvents.LeaderView;
 import io.bowline.raft.runtime.Proposal;
@@ -57,7 +58,7 @@ final class ClientRequests<C, R> {
     }
     FoundingId told = greetings.told(node.group());
     if (here.equals(told) && batch.stream().noneMatch(ClientRequest.Greet.class::isInstance)) {
-      execute(batch);
+      execute(batch, greetings.name());
       return;
     }
     List<ClientRequest> greeted = new ArrayList<>(batch.size());
@@ -71,7 +72,9 @@ final class ClientRequests<C, R> {
         refuse(request.id(), told == null ? UNGREETED : new Refusal.OtherFounding(told, here));
       }
     }
-    execute(greeted); // also none: a follower has linked this code when its leader goes
+    execute(
+        greeted,
+        greetings.name()); // also none: a follower has linked this code when its leader goes
   }
 
   private void greet(ClientRequest.Greet greet, FoundingId here, Greetings greetings) {
@@ -86,7 +89,7 @@ final class ClientRequests<C, R> {
     }
   }
 
-  private void execute(List<ClientRequest> batch) {
+  private void execute(List<ClientRequest> batch, String name) {
     List<RemoteProposal> proposals = new ArrayList<>(batch.size());
     List<RemoteQuery> queries = new ArrayList<>(0);
     for (ClientRequest request : batch) {
@@ -103,7 +106,8 @@ final class ClientRequests<C, R> {
       } else if (request instanceof ClientRequest.Query query) {
         queries.add(new RemoteQuery(query.id(), query.query(), query.mode(), deadline(request)));
       } else if (request instanceof ClientRequest.OpenSession open) {
-        proposals.add(proposal(open, EntryType.SESSION_OPEN, null, open.key().payload()));
+        Payload opening = new SessionOpening(open.key(), name).payload();
+        proposals.add(proposal(open, EntryType.SESSION_OPEN, null, opening));
       } else if (request instanceof ClientRequest.CloseSession close) {
         proposals.add(proposal(request, EntryType.SESSION_CLOSE, close.session(), Payload.EMPTY));
       } else {
@@ -202,6 +206,10 @@ final class ClientRequests<C, R> {
 
     @Override
     protected Answer run(long lastApplied) {
+      Refusal unread = replies.noRoom();
+      if (unread != null) {
+        return new Answer(() -> refused(unread), 0);
+      }
       try {
         R answer = adapter.query(adapter.commands().decode(query.view()));
         Payload encoded = Payload.of(adapter.encodeReply(answer));

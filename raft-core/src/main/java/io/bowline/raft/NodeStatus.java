@@ -1,6 +1,7 @@
 package io.bowline.raft;
 
 import io.bowline.raft.model.FoundingStatus;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param removedAt the index that removed this node's directory, once it has heard of it
  * @param founding how far the founding of the group is here, and for whom it waits
  * @param snapshots the newest one, and what is under way
+ * @param service health, sessions, and what is refused
+ * @param incarnation of its directory: it counts only if the membership names that one
  * @param haltedBecause why it stopped for good, or {@code null} while it runs
  */
 public record NodeStatus(
@@ -45,6 +48,8 @@ public record NodeStatus(
     OptionalLong removedAt,
     FoundingStatus founding,
     SnapshotStatus snapshots,
+    ServiceStatus service,
+    Incarnation incarnation,
     @Nullable String haltedBecause) {
   /**
    * How many more voters may fail before the group stops serving, as its leader sees it; in a joint

@@ -10,6 +10,8 @@ import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.RaftEvent;
+import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.TransferOutcome;
 import io.bowline.raft.runtime.Backup;
 import io.bowline.raft.runtime.MemberDesk;
@@ -26,14 +28,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of a group's members (Raft paper §6) and transfers, by its leader; backups, by any
- * member. One wish runs at a time; it goes on until it is done, refused, or out of time. A wish
- * whose outcome is {@link MembershipOutcome.Unknown} is asked again, of whoever leads, with {@link
- * #at}: it goes on where it was, and nothing is done twice. Immutable and safe from any thread; no
- * method blocks. Each future completes once, never exceptionally, on the callback executor.
+ * Changes of a group's members (Raft paper §6) and transfers, by its leader; status, events,
+ * snapshots and backups, by any member. One wish runs at a time; it goes on until it is done,
+ * refused, or out of time. A wish whose outcome is {@link MembershipOutcome.Unknown} is asked
+ * again, of whoever leads, with {@link #at}: it goes on where it was, and nothing is done twice.
+ * Immutable and safe from any thread; no method blocks but {@link #usableBytes}. Each future
+ * completes once, never exceptionally, on the callback executor.
  */
 public final class RaftAdmin {
 
+  private final RaftNode<?, ?> node;
   private final NodeRuntime runtime;
   private final OptionalLong readIndex;
   private final boolean force;
@@ -41,18 +45,19 @@ public final class RaftAdmin {
   private final long bytes;
   private final Consumer<CatchUp> progress;
 
-  RaftAdmin(NodeRuntime runtime) {
-    this(runtime, OptionalLong.empty(), false, Duration.ofMinutes(1), 64L << 30, news -> {});
+  RaftAdmin(RaftNode<?, ?> node) {
+    this(node, OptionalLong.empty(), false, Duration.ofMinutes(1), 64L << 30, news -> {});
   }
 
   private RaftAdmin(
-      NodeRuntime runtime,
+      RaftNode<?, ?> node,
       OptionalLong readIndex,
       boolean force,
       Duration timeout,
       long bytes,
       Consumer<CatchUp> progress) {
-    this.runtime = runtime;
+    this.node = node;
+    this.runtime = node.runtime();
     this.readIndex = readIndex;
     this.force = force;
     this.timeout = timeout;
@@ -72,7 +77,7 @@ public final class RaftAdmin {
    * @return another one over the same node
    */
   public RaftAdmin at(long index) {
-    return new RaftAdmin(runtime, OptionalLong.of(index), force, timeout, bytes, progress);
+    return new RaftAdmin(node, OptionalLong.of(index), force, timeout, bytes, progress);
   }
 
   /**
@@ -83,7 +88,7 @@ public final class RaftAdmin {
    */
   public RaftAdmin within(Duration longest) {
     return new RaftAdmin(
-        runtime, readIndex, force, Objects.requireNonNull(longest, "longest"), bytes, progress);
+        node, readIndex, force, Objects.requireNonNull(longest, "longest"), bytes, progress);
   }
 
   /**
@@ -93,7 +98,7 @@ public final class RaftAdmin {
    * @return another one over the same node
    */
   public RaftAdmin withinBytes(long most) {
-    return new RaftAdmin(runtime, readIndex, force, timeout, most, progress);
+    return new RaftAdmin(node, readIndex, force, timeout, most, progress);
   }
 
   /**
@@ -103,7 +108,7 @@ public final class RaftAdmin {
    * @return another one over the same node
    */
   public RaftAdmin forced() {
-    return new RaftAdmin(runtime, readIndex, true, timeout, bytes, progress);
+    return new RaftAdmin(node, readIndex, true, timeout, bytes, progress);
   }
 
   /**
@@ -114,10 +119,48 @@ public final class RaftAdmin {
    */
   public RaftAdmin onProgress(Consumer<CatchUp> hears) {
     return new RaftAdmin(
-        runtime, readIndex, force, timeout, bytes, Objects.requireNonNull(hears, "hears"));
+        node, readIndex, force, timeout, bytes, Objects.requireNonNull(hears, "hears"));
   }
 
   // ---- what
+
+  /**
+   * As {@link RaftNode#status}.
+   *
+   * @return a picture of this node; a leader's has its members
+   */
+  public CompletableFuture<NodeStatus> status() {
+    return node.status();
+  }
+
+  /**
+   * As {@link RaftNode#snapshot}.
+   *
+   * @return what became of it
+   */
+  public CompletableFuture<SnapshotOutcome> snapshot() {
+    return node.snapshot();
+  }
+
+  /**
+   * Follows what happens to this node from now on. Of a follower that is slow the newest 1,024
+   * events wait.
+   *
+   * @param hears one at a time and in order, on the callback executor; what it throws is logged
+   * @return ends it; events that wait are still told
+   */
+  public Runnable events(Consumer<RaftEvent> hears) {
+    return runtime.vitals().events().follow(Objects.requireNonNull(hears, "hears"));
+  }
+
+  /**
+   * Asks the file system, on the caller's thread.
+   *
+   * @return how many bytes more this node's disk takes; {@link Long#MAX_VALUE} if nobody knows
+   */
+  public long usableBytes() {
+    return runtime.vitals().usableBytes();
+  }
 
   /**
    * The newest membership that this node knows to be committed. Any node answers, and may be

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -104,6 +105,15 @@ public final class RaftHost implements AutoCloseable {
    */
   public NodeId node() {
     return node;
+  }
+
+  /**
+   * The groups that are open here now.
+   *
+   * @return a copy, in the order of their ids
+   */
+  public Map<GroupId, RaftNode<?, ?>> groups() {
+    return new TreeMap<>(groups);
   }
 
   ClusterId cluster() {

@@ -198,12 +198,12 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Changes of the group's members and of its leader; only the leader's does anything.
+   * An operator's work; members and leader are changed by the leader's alone.
    *
    * @return with a minute for each wish
    */
   public RaftAdmin admin() {
-    return new RaftAdmin(runtime);
+    return new RaftAdmin(this);
   }
 
   /**
@@ -300,9 +300,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     runtime.status(
         core ->
             picture.complete(
-                new StatusPicture(
-                        runtime, core, host.environment().nanoTime(), config.electionTimeout())
-                    .status()));
+                new StatusPicture(runtime, core, host.environment().nanoTime(), config).status()));
     return picture;
   }
 

@@ -8,14 +8,15 @@ import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.SnapshotBoard;
+import io.bowline.raft.runtime.Vitals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
 /** Puts a {@link NodeStatus} together, of what the core knows and what the runtime does. */
-record StatusPicture(
-    NodeRuntime runtime, CoreStatus core, long nowNanos, Duration electionTimeout) {
+record StatusPicture(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftConfig config) {
+
   NodeStatus status() {
     return new NodeStatus(
         core.self(),
@@ -34,7 +35,24 @@ record StatusPicture(
         runtime.removedAt(),
         runtime.founding(),
         snapshots(),
+        service(),
+        runtime.vitals().incarnation(),
         runtime.haltedBecause());
+  }
+
+  private ServiceStatus service() {
+    Vitals vitals = runtime.vitals();
+    Vitals.CommitTimes times = vitals.commitTimes();
+    return new ServiceStatus(
+        Optional.ofNullable(vitals.trouble()),
+        vitals.sessions(),
+        runtime.refusals().sums().stream()
+            .map(sum -> new ServiceStatus.Refused(sum.reason(), sum.count(), sum.last()))
+            .toList(),
+        times.count(),
+        Duration.ofNanos(times.nanos()),
+        vitals.applicationLevel(),
+        config);
   }
 
   private MemberStatus member(Member member) {
@@ -63,7 +81,7 @@ record StatusPicture(
     Optional<CoreStatus.Condition> said = Optional.ofNullable(peer.condition());
     Optional<Duration> heard =
         said.map(last -> Duration.ofNanos(Math.max(0, nowNanos - last.heardNanos())));
-    boolean alive = heard.filter(ago -> ago.compareTo(electionTimeout) < 0).isPresent();
+    boolean alive = heard.filter(ago -> ago.compareTo(config.electionTimeout()) < 0).isPresent();
     long lag = core.last().index() - peer.matchIndex();
     return new MemberStatus(
         member,

@@ -50,8 +50,7 @@ final class EntryCheck {
       case COMMAND -> null; // the application's
       case NO_OP -> length == 0 ? null : "a no-op has a payload of " + length + " bytes";
       case MEMBERSHIP -> membership(bytes, at);
-      case SESSION_OPEN ->
-          length == SessionKey.BYTES ? null : "a session's key has " + length + " bytes";
+      case SESSION_OPEN -> opening(bytes, at);
       case SESSION_COMMAND ->
           length >= SessionHeader.BYTES ? null : "a session's entry ends before its header does";
       case SESSION_CLOSE ->
@@ -60,9 +59,18 @@ final class EntryCheck {
   }
 
   /** Throws IllegalArgumentException where it does not decode. */
+  private static @Nullable String opening(byte[] bytes, int at) {
+    SessionOpening unused = SessionOpening.decode(payload(bytes, at));
+    return null;
+  }
+
+  private static ByteBuffer payload(byte[] bytes, int at) {
+    return ByteBuffer.wrap(bytes, at + Frame.HEADER_BYTES, Frame.payloadLength(bytes, at)).slice();
+  }
+
+  /** Likewise. */
   private static @Nullable String membership(byte[] bytes, int at) {
-    ByteBuffer payload =
-        ByteBuffer.wrap(bytes, at + Frame.HEADER_BYTES, Frame.payloadLength(bytes, at)).slice();
+    ByteBuffer payload = payload(bytes, at);
     ByteBuffer again = ByteBuffer.wrap(Membership.decode(payload).encode());
     return again.equals(payload) ? null : "a membership entry has more than its members";
   }

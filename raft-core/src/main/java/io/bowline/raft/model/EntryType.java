@@ -12,7 +12,7 @@ public enum EntryType {
   MEMBERSHIP(3),
   /** {@link SessionHeader} and the command. */
   SESSION_COMMAND(4),
-  /** Opens a session whose id is this entry's index; the payload is its {@link SessionKey}. */
+  /** Opens a session whose id is this entry's index; the payload is its {@link SessionOpening}. */
   SESSION_OPEN(5),
   /** Closes a session; the payload is a {@link SessionHeader}. */
   SESSION_CLOSE(6);

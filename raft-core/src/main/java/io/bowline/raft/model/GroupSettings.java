@@ -9,7 +9,8 @@ import java.util.concurrent.TimeUnit;
  *
  * @param sessionLifetimeNanos a session unused for so long, by replicated time, expires
  * @param maxSessions more than these evict the least recently used one, or are refused while that
- *     one was used within the last minute
+ *     one was used within the last minute; where openers have names, the least recently used one of
+ *     the name with the most goes
  * @param maxRepliesPerSession replies kept for one session
  * @param maxReplyBytes bytes of the replies kept for all sessions; one session keeps at most a
  *     sixteenth before its next command

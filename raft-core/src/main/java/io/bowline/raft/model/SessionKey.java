@@ -17,7 +17,7 @@ public record SessionKey(long high, long low) {
     return new SessionKey(random.nextLong(), random.nextLong());
   }
 
-  /** The payload of the entry that opens a session. */
+  /** The payload of the entry that opens a session without a name. */
   public Payload payload() {
     ByteBuffer out = ByteBuffer.allocate(BYTES);
     encode(out);
@@ -30,7 +30,7 @@ public record SessionKey(long high, long low) {
     target.position(target.position() + BYTES);
   }
 
-  /** Reads the payload of a session's opening; throws IllegalArgumentException on anything else. */
+  /** Reads what {@link #payload} wrote; throws IllegalArgumentException on anything else. */
   public static SessionKey decode(ByteBuffer payload) {
     if (payload.remaining() != BYTES) {
       throw new IllegalArgumentException(

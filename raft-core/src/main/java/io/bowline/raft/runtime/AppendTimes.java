@@ -15,6 +15,8 @@ final class AppendTimes {
 
   private final NodeMetrics metrics;
   private final LongSupplier clock;
+  private final Vitals vitals;
+  private final boolean traces;
   private final ArrayDeque<ProposalTrace> undurable = new ArrayDeque<>();
   private final ArrayDeque<ProposalTrace> uncommitted = new ArrayDeque<>();
 
@@ -23,7 +25,9 @@ final class AppendTimes {
 
   private long timedNanos;
 
-  AppendTimes(NodeMetrics metrics, LongSupplier clock) {
+  AppendTimes(NodeMetrics metrics, Vitals vitals, LongSupplier clock, boolean traces) {
+    this.vitals = vitals;
+    this.traces = traces;
     this.metrics = metrics;
     this.clock = clock;
   }
@@ -33,7 +37,7 @@ final class AppendTimes {
       timed = firstIndex + proposals.size() - 1;
       timedNanos = clock.getAsLong();
     }
-    for (int i = 0; i < proposals.size(); i++) {
+    for (int i = 0; traces && i < proposals.size(); i++) {
       ProposalTrace trace = proposals.get(i).trace;
       if (trace != null && Math.max(undurable.size(), uncommitted.size()) < MOST_TRACED) {
         trace.appended(firstIndex + i, clock.getAsLong());
@@ -50,7 +54,9 @@ final class AppendTimes {
   void committed(long index) {
     if (timed != 0 && timed <= index) {
       timed = 0;
-      metrics.time("bowline.replication.seconds", clock.getAsLong() - timedNanos);
+      long took = clock.getAsLong() - timedNanos;
+      metrics.time("bowline.replication.seconds", took);
+      vitals.committed(took);
     }
     reached(uncommitted, index, "replicate");
   }

@@ -6,7 +6,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.StateRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -117,9 +117,9 @@ final class ApplyCursor implements Applier.Commands {
     if (type == EntryType.MEMBERSHIP) {
       sessions.settings(Membership.decode(entries.payload()).settings());
     } else if (type == EntryType.SESSION_OPEN) {
-      SessionKey key = SessionKey.decode(entries.payload());
-      refusal = sessions.open(index, key, entries.time());
-      answer = refusal == null ? sessions.opened(key) : index;
+      SessionOpening opening = SessionOpening.decode(entries.payload());
+      refusal = sessions.open(index, opening, entries.time());
+      answer = refusal == null ? sessions.opened(opening.key()) : index;
     } else if (type == EntryType.SESSION_CLOSE) {
       sessions.close(SessionHeader.decode(entries.payload()), entries.time());
     }

@@ -15,13 +15,15 @@ final class ApplyWatch {
   private final NodeMetrics metrics;
   private final Foreign foreign;
   private final GuardedLog log;
+  private final boolean traces;
   private Activity applies = Activity.NONE;
   private long beganNanos;
   private long toldNanos;
   private boolean hasTold;
   private long untold;
 
-  ApplyWatch(NodeMetrics metrics, NodeWorld world) {
+  ApplyWatch(NodeMetrics metrics, NodeWorld world, boolean traces) {
+    this.traces = traces;
     this.metrics = metrics;
     this.foreign = world.foreign();
     this.log = world.log(ApplyWatch.class);
@@ -46,7 +48,7 @@ final class ApplyWatch {
     if (threw != null) {
       foreign.tell("a reply does not encode: its caller is told Unknown", threw);
     }
-    if (owners != null) {
+    if (traces && owners != null) {
       for (Proposal owner : owners) {
         if (owner != null && owner.trace != null) {
           owner.trace.applied(beganNanos, nowNanos);

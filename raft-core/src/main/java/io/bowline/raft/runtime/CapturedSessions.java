@@ -2,6 +2,7 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.runtime.SessionTable.Verdict;
 import java.io.EOFException;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,10 +25,14 @@ final class CapturedSessions {
   private static final int MOST_REPLY_BYTES = 1 << 30;
   private static final int DID_NOT_ENCODE = -1;
 
+  /** The length of a session's name stands above its count of replies. */
+  private static final int COUNT_BITS = 24;
+
   /** One of them, with the slots of its ring; a slot without a reply is null. */
   static final class One {
     private final long id;
     private final SessionKey key;
+    private final String name;
     private final long lastUsed;
     private final long lowestWanted;
     private final long highest;
@@ -35,6 +41,7 @@ final class CapturedSessions {
     One(KeptSession of, long highest, Verdict.@Nullable Duplicate[] ring) {
       this.id = of.id;
       this.key = of.key;
+      this.name = of.name;
       this.lastUsed = of.lastUsed;
       this.lowestWanted = of.lowestWanted;
       this.highest = highest;
@@ -60,7 +67,8 @@ final class CapturedSessions {
 
   /** Takes one session when a table is made anew. */
   interface Receiver {
-    void session(long id, SessionKey key, long lastUsed, long lowestWanted, List<Reply> replies);
+    void session(
+        long id, SessionOpening opening, long lastUsed, long lowestWanted, List<Reply> replies);
   }
 
   private final List<One> sessions;
@@ -74,8 +82,10 @@ final class CapturedSessions {
     for (One one : sessions) {
       List<Reply> replies = one.replies();
       fields.clear().putLong(one.id).putLong(one.key.high()).putLong(one.key.low());
-      fields.putLong(one.lastUsed).putLong(one.lowestWanted).putInt(replies.size());
+      fields.putLong(one.lastUsed).putLong(one.lowestWanted);
+      fields.putInt(replies.size() | (one.name.length() << COUNT_BITS));
       out.write(fields.array(), 0, fields.position());
+      out.write(one.name.getBytes(StandardCharsets.US_ASCII));
       for (Reply kept : replies) {
         Payload reply = kept.answered().reply();
         int length = ApplyCursor.isUnencodable(reply) ? DID_NOT_ENCODE : reply.length();
@@ -95,16 +105,28 @@ final class CapturedSessions {
       SessionKey key = new SessionKey(session.getLong(), session.getLong());
       long lastUsed = session.getLong();
       long lowestWanted = session.getLong();
-      int count = session.getInt();
-      if (count < 0 || count > MOST_REPLIES || lowestWanted < 1) {
+      int sizes = session.getInt();
+      int count = sizes & ((1 << COUNT_BITS) - 1);
+
+      if (count > MOST_REPLIES || lowestWanted < 1) {
         throw new IOException("session " + id + " of a snapshot keeps " + count + " replies");
       }
+      String name = name(in, sizes >>> COUNT_BITS);
       List<Reply> replies = new ArrayList<>(Math.min(count, 4096));
       for (int i = 0; i < count; i++) {
         replies.add(reply(in, fields, lowestWanted));
       }
-      receiver.session(id, key, lastUsed, lowestWanted, replies);
+      receiver.session(id, new SessionOpening(key, name), lastUsed, lowestWanted, replies);
     }
+  }
+
+  private static String name(InputStream in, int length) throws IOException {
+    byte[] bytes = in.readNBytes(length);
+    String name = StandardCharsets.US_ASCII.decode(whole(bytes, bytes.length, length)).toString();
+    if (!SessionOpening.isName(name)) {
+      throw new IOException("a session of a snapshot has " + length + " bytes that are no name");
+    }
+    return name;
   }
 
   private static Reply reply(InputStream in, byte[] fields, long lowestWanted) throws IOException {

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.runtime.SessionTable.Verdict;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,10 @@ final class KeptSession {
 
   final long id;
   final SessionKey key;
+
+  /** Of its opener; empty for none. */
+  final String name;
+
   long lastUsed;
 
   /** The number of its last use: orders sessions by their last use. */
@@ -45,11 +50,20 @@ final class KeptSession {
   KeptSession next = this;
 
   KeptSession(long id, SessionKey key, long openedAt) {
+    this(id, new SessionOpening(key, ""), openedAt);
+  }
+
+  KeptSession(long id, SessionOpening opening, long openedAt) {
     this.id = id;
-    this.key = key;
+    this.key = opening.key();
+    this.name = opening.name();
     this.lastUsed = openedAt;
     this.mixedId = mix(id);
-    this.mixedKey = mix(mix(mixedId + key.high()) + key.low());
+    this.mixedKey = mix(mix(mixedId + key.high()) + key.low() + name.hashCode());
+  }
+
+  boolean isNamed() {
+    return !name.isEmpty();
   }
 
   void putBefore(KeptSession other) {

@@ -11,12 +11,14 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.RaftEvent;
 import io.bowline.raft.runtime.NodeEvents.LeaderView;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.transport.Transport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,7 @@ final class NodeReports {
   private final Foreign foreign;
   private final NodeEvents events;
   private final NodeMetrics metrics;
+  private final Vitals vitals;
   private final GuardedLog log;
   private final PeersMet met = new PeersMet();
   private volatile LeaderView view = LeaderView.NONE;
@@ -41,7 +44,8 @@ final class NodeReports {
   /** The last term in which a leader was known. */
   private long ledTerm;
 
-  NodeReports(NodeSetup setup, NodeMetrics metrics) {
+  NodeReports(NodeSetup setup, NodeMetrics metrics, Vitals vitals) {
+    this.vitals = vitals;
     this.group = setup.group();
     this.self = setup.core().self();
     this.transport = setup.transport();
@@ -106,7 +110,18 @@ final class NodeReports {
     foreign.subject().term(change.term());
     log.info("role changed", "role", change.role(), "leader", change.leader());
     measure(before, view);
+    tell(
+        RaftEvent.Kind.LEADERSHIP,
+        change.role().name().toLowerCase(Locale.ROOT)
+            + " in term "
+            + change.term()
+            + ", leader "
+            + (change.leader() == null ? "unknown" : change.leader()));
     events.roleChanged(change.role(), change.term(), change.leader());
+  }
+
+  private void tell(RaftEvent.Kind kind, String text) {
+    vitals.events().tell(kind, text);
   }
 
   private void measure(LeaderView before, LeaderView now) {
@@ -146,6 +161,7 @@ final class NodeReports {
   /** Raft stage. */
   void handsOver(String why) {
     log.info("hands over the leadership: " + why);
+    tell(RaftEvent.Kind.LEADERSHIP, "hands over: " + why);
   }
 
   /** Raft stage: the leader may have moved, or be named only now. */
@@ -159,6 +175,9 @@ final class NodeReports {
     log.info("members changed", "index", index, "members", membership.describe());
     metrics.set("bowline.members", membership.members().size());
     events.membershipChanged(membership);
+    tell(
+        RaftEvent.Kind.MEMBERSHIP,
+        "index " + index + ": " + String.join(", ", membership.describe()));
   }
 
   /** Raft stage, once. */
@@ -170,6 +189,7 @@ final class NodeReports {
             + index
             + ": it serves nobody and may be stopped; see docs/operations/members.md");
     events.removed(index);
+    tell(RaftEvent.Kind.MEMBERSHIP, "this node was removed at index " + index);
   }
 
   /** Raft stage: what that directory said cannot be, or it answers no more. */
@@ -192,6 +212,12 @@ final class NodeReports {
     if (trouble == Health.Trouble.DISK_STALLED || trouble == Health.Trouble.APPLY_STUCK) {
       warn("does not serve: " + trouble.meaning());
     }
+    boolean isOfDisk =
+        trouble == Health.Trouble.DISK_FULL || trouble == Health.Trouble.DISK_STALLED;
+    vitals.trouble = trouble;
+    tell(
+        isOfDisk ? RaftEvent.Kind.DISK : RaftEvent.Kind.HEALTH,
+        trouble == null ? "serves" : "does not serve: " + trouble.meaning());
     boolean now = trouble == null;
     metrics.set("bowline.serving", now ? 1 : 0);
     foreign.call("the transport", () -> transport.health(group, now));
@@ -202,6 +228,7 @@ final class NodeReports {
   void ended(@Nullable String halted, @Nullable Throwable cause, long lastApplied) {
     if (halted != null) {
       log.error(cause, "node halted: " + halted);
+      tell(RaftEvent.Kind.HEALTH, "halted: " + halted);
     } else {
       log.info("stopped", "applied", lastApplied);
     }

@@ -121,6 +121,11 @@ public final class NodeRuntime {
     return shared.traces;
   }
 
+  /** What an operator reads beside the core's picture. */
+  public Vitals vitals() {
+    return shared.vitals;
+  }
+
   /** Where refusals are counted. */
   public Refusals refusals() {
     return shared.refusals;

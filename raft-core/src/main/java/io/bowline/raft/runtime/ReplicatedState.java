@@ -37,6 +37,7 @@ final class ReplicatedState {
   private final NodeWorld environment;
   private final Applier applier;
   private final Levels levels;
+  private final Vitals vitals;
   private final @Nullable SnapshotJob job;
   private final @Nullable StateRestore restore;
   private final @Nullable StoredState stored;
@@ -56,6 +57,7 @@ final class ReplicatedState {
     this.environment = setup.world();
     this.applier = setup.applier();
     this.levels = shared.levels;
+    this.vitals = shared.vitals;
     Applier.Durable durable = applier.durable();
     this.stored = durable == null ? null : new StoredState(durable, storage, shared.initial);
     this.sessions =
@@ -125,6 +127,7 @@ final class ReplicatedState {
   }
 
   void measure(NodeMetrics metrics) {
+    vitals.sessions = sessions.size();
     metrics.set("bowline.sessions.open", sessions.size());
     metrics.set("bowline.sessions.hash", sessions.hash() >>> 12); // 52 bits, which a double holds
   }
@@ -254,6 +257,7 @@ final class ReplicatedState {
       return null;
     }
     sessions = restored.sessions();
+    vitals.sessions = sessions.size();
     if (stored != null) {
       stored.restored(restored.meta(), sessions);
     }

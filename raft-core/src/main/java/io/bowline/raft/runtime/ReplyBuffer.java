@@ -1,9 +1,11 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Replies to one client's connection: what a stage produced in a batch leaves as one message. */
 public final class ReplyBuffer {
@@ -18,6 +20,11 @@ public final class ReplyBuffer {
   /** Adds a reply; somebody flushes afterwards. */
   public synchronized void add(ClientReply reply) {
     waiting.add(reply);
+  }
+
+  /** Why no answer is to be made for it now; null if one is. */
+  public @Nullable Refusal noRoom() {
+    return sink.noRoom();
   }
 
   /** The same object for all buffers of one connection. */

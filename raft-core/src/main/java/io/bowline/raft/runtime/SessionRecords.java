@@ -2,11 +2,13 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.runtime.CapturedSessions.Reply;
 import io.bowline.raft.runtime.SessionTable.Verdict;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -97,12 +99,13 @@ final class SessionRecords {
   }
 
   private static byte[] encode(KeptSession session) {
-    return little(40)
+    return little(40 + session.name.length())
         .putLong(session.key.high())
         .putLong(session.key.low())
         .putLong(session.lastUsed)
         .putLong(session.used)
         .putLong(session.lowestWanted)
+        .put(session.name.getBytes(StandardCharsets.US_ASCII))
         .array();
   }
 
@@ -124,7 +127,12 @@ final class SessionRecords {
 
   /** A session as it was stored, with its replies by growing sequence. */
   record Stored(
-      long id, SessionKey key, long lastUsed, long used, long lowestWanted, List<Reply> replies) {}
+      long id,
+      SessionOpening opening,
+      long lastUsed,
+      long used,
+      long lowestWanted,
+      List<Reply> replies) {}
 
   /**
    * The sessions among these records, least recently used first.
@@ -165,11 +173,18 @@ final class SessionRecords {
   }
 
   private static Stored session(long id, ByteBuffer in) {
-    if (in.remaining() != 40) {
+    if (in.remaining() < 40) {
       throw new IllegalArgumentException("session " + id + " has " + in.remaining() + " bytes");
     }
     SessionKey key = new SessionKey(in.getLong(), in.getLong());
-    return new Stored(id, key, in.getLong(), in.getLong(), in.getLong(), new ArrayList<>());
+    String name = StandardCharsets.US_ASCII.decode(in.duplicate().position(40)).toString();
+    return new Stored(
+        id,
+        new SessionOpening(key, name),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        new ArrayList<>());
   }
 
   private static Verdict.Duplicate reply(ByteBuffer in) {

@@ -5,6 +5,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.StateRecord;
 import java.io.IOException;
 import java.io.InputStream;
@@ -71,6 +72,7 @@ final class SessionTable {
   /** In the order of last use, in a ring: behind it stands the oldest, before it the newest. */
   private final KeptSession ends = new KeptSession(0, new SessionKey(0, 0), 0);
 
+  private final SessionNames names = new SessionNames();
   private final ReplyBytes bytes = new ReplyBytes(sessions.values());
 
   /** The one used last; it needs no look-up and no move. */
@@ -103,22 +105,24 @@ final class SessionTable {
 
   /**
    * Opens the session of the entry at {@code index}, or uses the one that was opened with that key:
-   * a client that asks again, because no answer came, must not take the others' room. Over the
-   * bound the oldest one goes, unless it was used lately: then none is opened, and the answer says
-   * why, so that a flood of sessions ends none that works.
+   * a client that asks again, because no answer came, must not take the others' room. At the bound
+   * another one goes; where none may, none is opened, and the answer says why.
    */
-  Refusal.@Nullable Overloaded open(long index, SessionKey key, long timeNanos) {
+  Refusal.@Nullable Overloaded open(long index, SessionOpening opening, long timeNanos) {
     expire(timeNanos);
-    KeptSession before = byKey.get(key);
+    KeptSession before = byKey.get(opening.key());
     if (before != null) {
       use(before, timeNanos);
       return null;
     }
-    int most = settings.maxSessions();
-    if (sessions.size() >= most && timeNanos - ends.next.lastUsed < LATELY_NANOS) {
-      return new Refusal.Overloaded("maxSessions", most, sessions.size());
+    if (sessions.size() >= settings.maxSessions()) {
+      KeptSession goes = makesWay(opening, timeNanos);
+      if (goes == null) {
+        return new Refusal.Overloaded("maxSessions", settings.maxSessions(), sessions.size());
+      }
+      remove(goes);
     }
-    KeptSession opened = new KeptSession(index, key, timeNanos);
+    KeptSession opened = new KeptSession(index, opening, timeNanos);
     opened.used = ++uses;
     opened.putBefore(ends);
     add(opened);
@@ -126,8 +130,17 @@ final class SessionTable {
     hash += opened.mark();
     bytes.changed(opened, settings.maxReplyBytes());
     records.changed(opened);
-    evict();
     return null;
+  }
+
+  /** A flood under a name ends that name's sessions; one without a name ends none that works. */
+  private @Nullable KeptSession makesWay(SessionOpening opening, long timeNanos) {
+    KeptSession oldest = ends.next;
+    boolean isIdle = timeNanos - oldest.lastUsed >= LATELY_NANOS;
+    if (opening.name().isEmpty() || (isIdle && !oldest.isNamed())) {
+      return isIdle ? oldest : null;
+    }
+    return names.leastUsedOfTheMost(oldest);
   }
 
   /** Which session {@link #open} has given for that key. */
@@ -212,7 +225,7 @@ final class SessionTable {
     SessionTable table = new SessionTable(settings);
     for (SessionRecords.Stored one : SessionRecords.read(stored)) {
       table.uses = one.used() - 1;
-      table.restore(one.id(), one.key(), one.lastUsed(), one.lowestWanted(), one.replies());
+      table.restore(one.id(), one.opening(), one.lastUsed(), one.lowestWanted(), one.replies());
     }
     table.oldestUse = table.ends.next.lastUsed;
     table.records = to;
@@ -232,11 +245,11 @@ final class SessionTable {
 
   private void restore(
       long id,
-      SessionKey key,
+      SessionOpening opening,
       long lastUsed,
       long lowestWanted,
       List<CapturedSessions.Reply> replies) {
-    KeptSession session = new KeptSession(id, key, lastUsed);
+    KeptSession session = new KeptSession(id, opening, lastUsed);
     session.used = ++uses;
     session.lowestWanted = lowestWanted;
     for (CapturedSessions.Reply reply : replies) {
@@ -288,6 +301,7 @@ final class SessionTable {
       bytes.changed(session, settings.maxReplyBytes());
       session.unlink();
       session.putBefore(ends);
+      names.used(session);
       newest = session;
     }
     if (session.lastUsed != timeNanos) {
@@ -338,12 +352,14 @@ final class SessionTable {
   private void add(KeptSession session) {
     sessions.put(session.id, session);
     byKey.put(session.key, session);
+    names.add(session);
   }
 
   private void remove(KeptSession session) {
     records.removed(session);
     sessions.remove(session.id);
     byKey.remove(session.key, session);
+    names.remove(session);
     session.unlink();
     bytes.changing(session);
     if (newest == session) {

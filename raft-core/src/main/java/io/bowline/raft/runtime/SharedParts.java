@@ -24,7 +24,8 @@ final class SharedParts {
   final Traces traces;
   final AppendTimes appendTimes;
   final ApplyWatch applyWatch;
-  final Refusals refusals = new Refusals();
+  final Vitals vitals;
+  final Refusals refusals;
   final ClientNews news;
   final boolean beatsRarely;
   final PendingProposals pending = new PendingProposals();
@@ -52,16 +53,18 @@ final class SharedParts {
     this.admission = new Admission(config, world::nanoTime);
     this.mailbox = new Mailbox(config, admission, tail::undurableBytes);
     this.peers = new PeerAddresses(group, self, transport, foreign, initial, setup.hints());
-    this.reports = new NodeReports(setup, metrics);
+    this.vitals = new Vitals(setup);
+    this.refusals = new Refusals(vitals.events(), world::nanoTime);
+    this.reports = new NodeReports(setup, metrics, vitals);
     this.traces = new Traces(setup);
-    this.appendTimes = new AppendTimes(metrics, world::nanoTime);
-    this.applyWatch = new ApplyWatch(metrics, world);
+    this.appendTimes = new AppendTimes(metrics, vitals, world::nanoTime, setup.tracer() != null);
+    this.applyWatch = new ApplyWatch(metrics, world, setup.tracer() != null);
     this.beatsRarely = setup.core().beatsRarely();
     this.news = new ClientNews(group, foreign);
     this.outcomes = new Outcomes(admission);
     this.memberReads = new MemberReads(reads, outcomes);
     this.snapshotPace = new SnapshotThrottle(world, config.snapshotBytesPerSecond());
-    this.snapshots = new SnapshotBoard(world, setup.events());
+    this.snapshots = new SnapshotBoard(world, setup.events(), vitals.events()::tell);
   }
 
   /** The founding's, or the list that a founder was given. */

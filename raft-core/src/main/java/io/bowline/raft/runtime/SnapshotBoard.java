@@ -2,12 +2,14 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.RaftEvent;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.model.SnapshotWork.Kind;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,13 +84,16 @@ public final class SnapshotBoard {
   private final NodeEnvironment environment;
   private final GuardedLog log;
   private final NodeEvents events;
+  private final BiConsumer<RaftEvent.Kind, String> feed;
   private final CopyOnWriteArraySet<Work> works = new CopyOnWriteArraySet<>();
   private volatile @Nullable Newest newest;
   private Runnable cancel = () -> {};
   private boolean ticks;
   private boolean stopped;
 
-  SnapshotBoard(NodeEnvironment environment, NodeEvents events) {
+  SnapshotBoard(
+      NodeEnvironment environment, NodeEvents events, BiConsumer<RaftEvent.Kind, String> feed) {
+    this.feed = feed;
     this.environment = environment;
     this.log = environment.log(SnapshotBoard.class);
     this.events = events;
@@ -123,11 +128,13 @@ public final class SnapshotBoard {
   void taken(long index, long bytes, long tookNanos) {
     newest = new Newest(index, bytes, environment.nanoTime(), tookNanos);
     events.snapshotTaken(index, bytes);
+    feed.accept(RaftEvent.Kind.SNAPSHOT, "taken at index " + index + ", " + bytes + " bytes");
   }
 
   void restored(long index, long bytes) {
     newest = new Newest(index, bytes, environment.nanoTime(), 0);
     events.stateRestored(index);
+    feed.accept(RaftEvent.Kind.SNAPSHOT, "restored at index " + index + ", " + bytes + " bytes");
   }
 
   /** The newest snapshot; null if there is none. */

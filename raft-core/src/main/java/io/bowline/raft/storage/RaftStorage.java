@@ -141,6 +141,11 @@ public interface RaftStorage extends AutoCloseable {
     return 0;
   }
 
+  /** How many bytes more its disk takes; {@link Long#MAX_VALUE} if nobody knows. Any thread. */
+  default long usableBytes() {
+    return Long.MAX_VALUE;
+  }
+
   /** What the entries from that index on take on the disk, roughly; any thread. */
   default long bytesFrom(long index) {
     return 0;

@@ -14,10 +14,26 @@ public final class Greetings {
   private final Map<GroupId, FoundingId> told = new ConcurrentHashMap<>();
 
   private final Map<GroupId, Runnable> atEnd = new ConcurrentHashMap<>();
+  private final String name;
   private volatile boolean ended;
 
-  /** Of a new connection: nothing was told yet. */
-  public Greetings() {}
+  /** Of a new connection whose client has proved no name: nothing was told yet. */
+  public Greetings() {
+    this("");
+  }
+
+  /**
+   * The same of a client that has: its sessions have that name, see {@link
+   * io.bowline.raft.model.SessionOpening}.
+   */
+  public Greetings(String name) {
+    this.name = name;
+  }
+
+  /** As it was proved; empty for none. */
+  public String name() {
+    return name;
+  }
 
   /** The client was told so, and goes on with that group. */
   public void tell(GroupId group, FoundingId founding) {

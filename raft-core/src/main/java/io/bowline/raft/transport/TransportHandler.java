@@ -6,7 +6,9 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.Refusal;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Hears what a transport tells its host. Called on transport threads; never blocks. */
 public interface TransportHandler {
@@ -55,5 +57,13 @@ public interface TransportHandler {
      * {@link Greetings#end ends} it with the connection.
      */
     Greetings greetings();
+
+    /**
+     * Asked before each query runs, for a small one may have a large answer: why there is no room
+     * for it now; null if there is.
+     */
+    default @Nullable Refusal noRoom() {
+      return null;
+    }
   }
 }

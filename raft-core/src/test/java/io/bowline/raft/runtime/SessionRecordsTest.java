@@ -7,6 +7,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.StateRecord;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -66,7 +67,7 @@ class SessionRecordsTest {
     for (int index = 1; index < 150; index++) {
       time += random.nextInt(3) == 0 ? 70_000_000_000L : random.nextInt(2);
       if (sessions.isEmpty() || random.nextInt(6) == 0) {
-        table.open(index, new SessionKey(index, 7), time);
+        table.open(index, new SessionOpening(new SessionKey(index, 7), ""), time);
         sessions.add((long) index);
       } else {
         long session = sessions.get(random.nextInt(sessions.size()));

@@ -6,6 +6,7 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.runtime.SessionTable.Verdict;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -45,7 +46,8 @@ class SessionTableProperties {
       index++;
       time += TimeUnit.SECONDS.toNanos(step.elapsed());
       if (step.kind() == Kind.OPEN) {
-        boolean opened = table.open(index, SessionTableTest.key(index), time) == null;
+        boolean opened =
+            table.open(index, new SessionOpening(SessionTableTest.key(index), ""), time) == null;
         assertThat(opened).isEqualTo(model.open(index, time));
       } else if (step.kind() == Kind.SETTINGS) {
         GroupSettings settings = step.sequence() % 2 == 0 ? WIDE : TIGHT;
@@ -87,7 +89,7 @@ class SessionTableProperties {
       SessionHeader header = ids.header(step, index);
       for (SessionTable table : List.of(one, two)) {
         if (step.kind() == Kind.OPEN) {
-          table.open(index, SessionTableTest.key(index), time);
+          table.open(index, new SessionOpening(SessionTableTest.key(index), ""), time);
         } else if (table.lookup(header, time) == Verdict.Plain.FRESH) {
           table.record(header, index, step.reply());
         }
@@ -98,7 +100,7 @@ class SessionTableProperties {
       assertThat(one.hash()).isEqualTo(two.hash());
     }
     long before = one.hash();
-    one.open(index + 1, SessionTableTest.key(index + 1), time + LIFETIME);
+    one.open(index + 1, new SessionOpening(SessionTableTest.key(index + 1), ""), time + LIFETIME);
     assertThat(one.hash()).isNotEqualTo(before);
   }
 
@@ -155,7 +157,8 @@ class SessionTableProperties {
         time += TimeUnit.SECONDS.toNanos(step.elapsed());
         SessionHeader header = headerOf(opened, step, index);
         if (step.kind() == Kind.OPEN) {
-          answers.add(table.open(index, SessionTableTest.key(index), time) == null);
+          answers.add(
+              table.open(index, new SessionOpening(SessionTableTest.key(index), ""), time) == null);
           opened.add(index);
         } else if (step.kind() == Kind.CLOSE) {
           answers.add(table.close(header, time));

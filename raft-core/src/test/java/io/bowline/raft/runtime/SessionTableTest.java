@@ -8,6 +8,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.runtime.SessionTable.Verdict;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -106,7 +107,7 @@ class SessionTableTest {
     open(3, 0);
     long before = table.hash();
 
-    assertThat(table.open(4, key(4), MINUTE - 1))
+    assertThat(table.open(4, new SessionOpening(key(4), ""), MINUTE - 1))
         .isEqualTo(new Refusal.Overloaded("maxSessions", 3, 3));
 
     assertThat(table.hash()).isEqualTo(before);
@@ -121,7 +122,7 @@ class SessionTableTest {
     long size = table.size();
 
     for (int again = 7; again < 20; again++) {
-      assertThat(table.open(again, key(5), 2)).isNull();
+      assertThat(table.open(again, new SessionOpening(key(5), ""), 2)).isNull();
       assertThat(table.opened(key(5))).isEqualTo(5);
     }
 
@@ -152,7 +153,7 @@ class SessionTableTest {
   void sessionsWithOtherKeysHaveOtherHashes() {
     SessionTable other = new SessionTable(settings(LIFETIME, 3, 16));
     open(5, 0);
-    other.open(5, new SessionKey(5, 7), 0);
+    other.open(5, new SessionOpening(new SessionKey(5, 7), ""), 0);
 
     assertThat(other.hash()).isNotEqualTo(table.hash());
   }
@@ -250,7 +251,7 @@ class SessionTableTest {
   void tenThousandSessionsOf64RepliesAreCapturedInAMoment() {
     SessionTable large = new SessionTable(GroupSettings.defaults());
     for (int session = 1; session <= 10_000; session++) {
-      large.open(session, key(session), 0);
+      large.open(session, new SessionOpening(key(session), ""), 0);
       for (int sequence = 1; sequence <= 64; sequence++) {
         SessionHeader header = header(session, sequence, 1);
         large.lookup(header, 0);
@@ -292,7 +293,7 @@ class SessionTableTest {
   }
 
   private void open(long index, long timeNanos) {
-    assertThat(table.open(index, key(index), timeNanos)).isNull();
+    assertThat(table.open(index, new SessionOpening(key(index), ""), timeNanos)).isNull();
   }
 
   private void apply(SessionHeader header, long index, long timeNanos) {

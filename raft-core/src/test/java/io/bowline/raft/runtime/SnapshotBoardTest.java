@@ -36,7 +36,8 @@ class SnapshotBoardTest {
             public void snapshotTaken(long index, long bytes) {
               taken.add(index);
             }
-          });
+          },
+          (kind, text) -> {});
 
   private void tenSecondsPass() {
     timers.remove(0).run();

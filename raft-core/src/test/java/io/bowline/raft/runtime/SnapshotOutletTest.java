@@ -38,7 +38,8 @@ class SnapshotOutletTest {
             return now;
           }
         };
-    SnapshotBoard board = new SnapshotBoard(environment, new StateRestoreTest.Quiet());
+    SnapshotBoard board =
+        new SnapshotBoard(environment, new StateRestoreTest.Quiet(), (kind, text) -> {});
     outlet = new SnapshotOutlet(NodeId.of("n1"), files, environment, board, () -> taken++);
   }
 

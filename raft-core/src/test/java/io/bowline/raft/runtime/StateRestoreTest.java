@@ -26,7 +26,8 @@ class StateRestoreTest {
 
   private final CrashDisk files = new CrashDisk();
   private final CountingDisk disk = new CountingDisk(files);
-  private final SnapshotBoard board = new SnapshotBoard(new ManualEnvironment(), new Quiet());
+  private final SnapshotBoard board =
+      new SnapshotBoard(new ManualEnvironment(), new Quiet(), (kind, text) -> {});
   private Levels levels = new Levels(1);
   private int pauses;
   private int pausesUntilDescriptors = Integer.MAX_VALUE;

@@ -13,6 +13,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.storage.RaftStorage;
@@ -115,7 +116,7 @@ class StoredStateTest {
     Membership changed =
         new Membership(Fixture.record(storage).members(), new GroupSettings(1L << 40, 5, 6, 0, 1));
     StoredState first = open();
-    first.sessions().open(7, KEY, 100);
+    first.sessions().open(7, new SessionOpening(KEY, ""), 100);
     answer(first.sessions(), 1, 1, Payload.of(new byte[5]));
     store.store(
         first.after(OwnEntries.encode(new Effect.AppendOwn(1, new EntryId(11, 3), changed, 1))));
@@ -135,11 +136,11 @@ class StoredStateTest {
   void aRestoreLeavesNothingOfTheStateBefore() throws Exception {
     StoredState state = open();
     assertThat(state.isTorn()).isFalse();
-    state.sessions().open(2, new SessionKey(1, 1), 1);
+    state.sessions().open(2, new SessionOpening(new SessionKey(1, 1), ""), 1);
     store.store(state.after(Entries.batch(2, 1, 1, 1)));
-    state.sessions().open(3, new SessionKey(2, 2), 1);
+    state.sessions().open(3, new SessionOpening(new SessionKey(2, 2), ""), 1);
     SessionTable restored = new SessionTable(GroupSettings.defaults());
-    restored.open(7, KEY, 100);
+    restored.open(7, new SessionOpening(KEY, ""), 100);
     answer(restored, 1, 1, Payload.of(new byte[5]));
 
     state.restores();
@@ -158,7 +159,7 @@ class StoredStateTest {
   @Test
   void eachRecordOfAWrongLengthIsRefusedWithTheWayOut() throws StorageException {
     StoredState state = open();
-    state.sessions().open(7, KEY, 100);
+    state.sessions().open(7, new SessionOpening(KEY, ""), 100);
     answer(state.sessions(), 1, 1, Payload.EMPTY);
     store.store(state.after(Entries.batch(11, 3, 1, 1)));
 

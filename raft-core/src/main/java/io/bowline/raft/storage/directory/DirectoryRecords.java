@@ -95,4 +95,13 @@ final class DirectoryRecords {
   synchronized void close() {
     closed = true;
   }
+
+  /** As {@link io.bowline.raft.storage.RaftStorage#usableBytes}. */
+  long usableBytes() {
+    try {
+      return disk.usableBytes(directory);
+    } catch (IOException unknown) {
+      return Long.MAX_VALUE;
+    }
+  }
 }

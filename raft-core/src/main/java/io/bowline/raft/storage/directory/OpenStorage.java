@@ -167,6 +167,11 @@ final class OpenStorage implements RaftStorage {
   }
 
   @Override
+  public long usableBytes() {
+    return records.usableBytes();
+  }
+
+  @Override
   public long bytesFrom(long index) {
     return log.bytesFrom(index);
   }

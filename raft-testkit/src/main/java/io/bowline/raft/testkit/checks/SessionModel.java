@@ -7,6 +7,7 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -53,7 +54,7 @@ public final class SessionModel {
         switch (entry.type()) {
           case COMMAND, NO_OP -> null;
           case MEMBERSHIP -> Membership.decode(entry.payload()).settings();
-          case SESSION_OPEN -> SessionKey.decode(entry.payload());
+          case SESSION_OPEN -> SessionOpening.decode(entry.payload()).key();
           case SESSION_COMMAND, SESSION_CLOSE -> SessionHeader.decode(entry.payload());
         };
     if (what != null) {
