@@ -96,7 +96,7 @@ public final class BowlineSystem implements SystemUnderTest {
         RaftHost.builder()
             .cluster(ClusterId.of("lab"))
             .node(name(id))
-            .transport(GrpcTransport.builder().listen(address(ctx, id)).build())
+            .transport(GrpcTransport.builder().plaintext().listen(address(ctx, id)).build())
             .callbackExecutor(Runnable::run) // the lab's callbacks only hand over
             .disk(disk(ctx))
             .open();
@@ -138,7 +138,7 @@ public final class BowlineSystem implements SystemUnderTest {
             .commands(OPAQUE)
             .replies(Codec.int64())
             .addresses(addresses)
-            .transport(GrpcClientTransport.create())
+            .transport(GrpcClientTransport.plaintext())
             .callbackExecutor(Runnable::run) // as above; the bound's client answers on its own too
             .open();
     return new Client() {

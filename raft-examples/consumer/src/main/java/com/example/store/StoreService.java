@@ -45,7 +45,7 @@ final class StoreService {
     } else {
       group.resume();
     }
-    RaftClient<String, String> client = client(GrpcClientTransport.create(), addresses).open();
+    RaftClient<String, String> client = client(GrpcClientTransport.plaintext(), addresses).open();
     HttpServer http =
         HttpServer.create(new InetSocketAddress("127.0.0.1", Integer.parseInt(args[2])), 0);
     http.createContext("/", exchange -> serve(client, exchange));
@@ -65,7 +65,7 @@ final class StoreService {
     return RaftHost.builder()
         .cluster(ClusterId.of("example"))
         .node(NodeId.of("n" + number))
-        .transport(GrpcTransport.builder().listen(address).build());
+        .transport(GrpcTransport.builder().plaintext().listen(address).build());
   }
 
   static GroupBuilder<String, String> group(RaftHost host, Path data) {

@@ -54,7 +54,7 @@ class StoreServiceTest {
       StoreService.group(host, data).bootstrap(StoreService.members(addresses));
     }
 
-    try (GrpcClientTransport transport = GrpcClientTransport.create();
+    try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
         RaftClient<String, String> client =
             StoreService.client(transport, addresses)
                 .tracer(tracer)

@@ -2,7 +2,7 @@ package io.bowline.raft.grpc;
 
 import io.bowline.raft.model.GroupId;
 
-/** Decides which client may use which group. */
+/** Decides which client may use which group, and which operator may see and change it. */
 @FunctionalInterface
 public interface Authorizer {
   /** Each one whose certificate or token was taken may use each group. */

@@ -1,5 +1,8 @@
 package io.bowline.raft.grpc;
 
+import com.google.common.hash.Hashing;
+import io.bowline.raft.model.SessionOpening;
+import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
@@ -13,7 +16,17 @@ public record Caller(Role role, String name) {
     /** A member, or one to be: it may speak Raft under its id, and be a client. */
     NODE,
     /** It may write and read. */
-    CLIENT
+    CLIENT,
+    /** It may see and change members and leaders, and take backups; it is no client. */
+    ADMIN
+  }
+
+  /** The name of its sessions; one that an authenticator has given may be anything. */
+  String sessionName() {
+    String plain = role.name().toLowerCase(Locale.ROOT) + "/" + name;
+    return SessionOpening.isName(plain)
+        ? plain
+        : "#" + Hashing.sha256().hashString(plain, StandardCharsets.UTF_8);
   }
 
   @Override

@@ -3,12 +3,16 @@ package io.bowline.raft.grpc;
 import com.google.common.base.Ascii;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
@@ -17,11 +21,12 @@ import org.jspecify.annotations.Nullable;
  * name server is asked.
  */
 final class Certificates {
-  static final String FORM = "bowline://CLUSTER/node/ID or bowline://CLUSTER/client/NAME";
+  static final String FORM =
+      "bowline://CLUSTER/node/ID, bowline://CLUSTER/client/NAME or bowline://CLUSTER/admin/NAME";
 
   private static final int URI_NAME = 6; // RFC 5280 §4.2.1.6
   private static final Pattern NAME =
-      Pattern.compile("bowline://([\\w.-]{1,63})/(node|client)/([\\w.-]{1,63})");
+      Pattern.compile("bowline://([\\w.-]{1,63})/(node|client|admin)/([\\w.-]{1,63})");
 
   /** The holder of a certificate. */
   record Name(String cluster, Caller caller) {
@@ -68,6 +73,22 @@ final class Certificates {
     return now.isBefore(certificate.getNotBefore().toInstant())
         ? "it is not valid yet, by this machine's clock"
         : null;
+  }
+
+  /** Until a little after that time; at most a century. */
+  static long nanosUntil(Instant end) {
+    long millis =
+        Math.min(Duration.between(Instant.now(), end).toMillis(), TimeUnit.DAYS.toMillis(36_500));
+    return TimeUnit.MILLISECONDS.toNanos(millis + 10);
+  }
+
+  /** That of the other side; null if it has shown none. */
+  static @Nullable X509Certificate of(@Nullable SSLSession session) {
+    try {
+      return session == null ? null : (X509Certificate) session.getPeerCertificates()[0];
+    } catch (SSLPeerUnverifiedException none) {
+      return null;
+    }
   }
 
   static String refusal(X509Certificate certificate, String why) {

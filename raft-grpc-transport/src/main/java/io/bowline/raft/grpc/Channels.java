@@ -1,8 +1,10 @@
 package io.bowline.raft.grpc;
 
 import io.grpc.CallOptions;
+import io.grpc.DecompressorRegistry;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import io.grpc.Status;
 import java.net.ConnectException;
 import java.nio.channels.ClosedChannelException;
@@ -18,11 +20,28 @@ final class Channels {
 
   static final CallOptions OPTIONS = CallOptions.DEFAULT.withOnReadyThreshold(Outbox.READY_BYTES);
 
+  /** A few bytes must not become many. */
+  static final DecompressorRegistry NO_DECOMPRESSORS =
+      DecompressorRegistry.emptyInstance().with(io.grpc.Codec.Identity.NONE, false);
+
   private Channels() {}
 
   /** A channel with one connection of its own; callbacks run on that connection's thread. */
   static ManagedChannel open(String address, int maxMessageBytes, Gate gate) {
-    return Grpc.newChannelBuilder(Addresses.target(address), gate.dialling())
+    return open(
+        Grpc.newChannelBuilder(Addresses.target(address), gate.dialling()), maxMessageBytes);
+  }
+
+  /** The same on the threads of a host. */
+  static ManagedChannel toPeer(String address, PeerContext context) {
+    return open(
+        context.loops.dialling(Addresses.target(address), context.gate.dialling()),
+        Bounds.INBOUND_BYTES);
+  }
+
+  private static ManagedChannel open(ManagedChannelBuilder<?> builder, int maxMessageBytes) {
+    return builder
+        .decompressorRegistry(NO_DECOMPRESSORS)
         .directExecutor()
         .proxyDetector(target -> null) // nodes are neighbours, whatever the environment says
         .disableServiceConfigLookUp()

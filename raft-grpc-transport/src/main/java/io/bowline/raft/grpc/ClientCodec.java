@@ -58,7 +58,8 @@ final class ClientCodec {
       io.bowline.raft.grpc.proto.ClientRequest.CLOSE_SESSION_FIELD_NUMBER;
 
   /** The requests of one message. */
-  record Received(@Nullable ClientHello hello, List<ClientRequest> requests) {}
+  record Received(
+      @Nullable ClientHello hello, List<ClientRequest> requests, boolean opensSessions) {}
 
   /**
    * The names in the requests before, in the same message: they are not sent again.
@@ -226,6 +227,7 @@ final class ClientCodec {
   /** Reads what {@link #encode} wrote; payloads stay where they are. */
   static Received decode(byte[] bytes) throws IOException {
     ClientHello hello = null;
+    boolean opensSessions = false;
     List<ClientRequest> requests = new ArrayList<>();
     CodedInputStream in = CodedInputStream.newInstance(bytes);
     try {
@@ -238,6 +240,7 @@ final class ClientCodec {
           if (request != null) {
             before = before.and(request);
             requests.add(request);
+            opensSessions |= request instanceof ClientRequest.OpenSession;
           }
         } else if (tag == HELLO_TAG) {
           hello = ClientHello.parseFrom(in.readByteArray());
@@ -248,7 +251,7 @@ final class ClientCodec {
     } catch (IllegalArgumentException e) {
       throw new IOException("a client's request is at fault: " + Bounds.text(e), e);
     }
-    return new Received(hello, requests);
+    return new Received(hello, requests, opensSessions);
   }
 
   private static @Nullable ClientRequest request(CodedInputStream in, byte[] bytes, Before before)

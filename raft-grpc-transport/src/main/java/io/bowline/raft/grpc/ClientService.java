@@ -16,6 +16,7 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Clients: one stream for each, batches of requests in, batches of answers out in any order. A
@@ -25,42 +26,42 @@ final class ClientService extends ServerCall.Listener<byte[]>
     implements ReplySink, Outbox.Exit<ClientReply> {
   private final PeerContext context;
   private final ServerCall<byte[], Outgoing> call;
-  private final Caller caller;
+
   private final Outbox<ClientReply> outbox;
-  private final Greetings greetings = new Greetings();
-  private final Object flow = new Object();
+  private final Greetings greetings;
+  private final Inbound inbound;
+  private final Intake intake;
+  private final UnsentBytes unsent;
   private boolean greeted;
   private volatile int maxReplyBytes;
 
-  /** Requests that are not answered; guarded by {@code flow}, as is whether reading pauses. */
-  private int open;
-
-  private boolean paused;
-
-  private ClientService(PeerContext context, ServerCall<byte[], Outgoing> call, Caller caller) {
-    this.caller = caller;
+  private ClientService(PeerContext context, ServerCall<byte[], Outgoing> call, Inbound inbound) {
+    this.inbound = inbound;
     this.context = context;
     this.call = call;
+    this.greetings = new Greetings(context.gate.isPlaintext() ? "" : inbound.caller.sessionName());
     this.outbox =
         new Outbox<>(Long.MAX_VALUE, TransportLimits.BATCH_BYTES, ReplyCodec::byteLength, this);
+    this.intake =
+        new Intake(
+            inbound, context.limits, this::handOver, () -> call.request(1), outbox::queuedBytes);
+    this.unsent = new UnsentBytes(inbound.visit.holdings());
   }
 
-  static ServerServiceDefinition define(PeerContext context) {
+  static ServerServiceDefinition define(PeerContext context, Doorman doorman) {
     return ServerServiceDefinition.builder(Methods.CLIENT)
         .addMethod(
             Methods.served(Methods.CLIENT, Methods.REQUESTS),
-            (call, headers) -> {
-              Caller caller;
-              try {
-                caller = context.gate.client(call.getAttributes(), headers);
-              } catch (Gate.Refused refused) {
-                return context.turnAway("refused a client", call, refused);
-              }
-              call.sendHeaders(new Metadata());
-              call.setOnReadyThreshold(Outbox.READY_BYTES);
-              call.request(1);
-              return new ClientService(context, call, caller);
-            })
+            doorman.before(
+                Gate.Door.CLIENT,
+                (call, headers, inbound) -> {
+                  ClientService service = new ClientService(context, call, inbound);
+                  inbound.endsBy(reason -> service.end(Status.FAILED_PRECONDITION, reason));
+                  call.sendHeaders(new Metadata());
+                  call.setOnReadyThreshold(Outbox.READY_BYTES);
+                  call.request(1);
+                  return service;
+                }))
         .build();
   }
 
@@ -69,27 +70,31 @@ final class ClientService extends ServerCall.Listener<byte[]>
     try {
       ClientCodec.Received received = ClientCodec.decode(bytes);
       ClientHello hello = received.hello();
-      if (hello != null) {
-        greet(hello);
+      if (greeted == (hello != null)) {
+        throw new IOException(greeted ? "a second hello" : "requests came before the hello");
       }
-      if (!received.requests().isEmpty()) {
-        if (!greeted) {
-          throw new IOException("requests came before the hello");
-        }
-        synchronized (flow) {
-          open += received.requests().size();
-        }
-        List<ClientRequest> allowed =
-            context.gate.isPlaintext() ? received.requests() : allowed(received.requests());
-        if (!allowed.isEmpty()) {
-          context.handler.requests(allowed, this);
-        }
+      if (hello == null || greet(hello)) {
+        intake.came(received, bytes.length);
       }
-      readOn();
     } catch (IOException e) {
       String reason = Bounds.text(e);
-      context.warnings.warn("a client's message was not understood", "client", reason);
+      warn("a client's message was not understood", reason);
       end(Status.INVALID_ARGUMENT, reason);
+    } catch (RuntimeException | Error e) {
+      failed(e);
+    }
+  }
+
+  private void warn(String event, String reason) {
+    context.warnings.warnInSum(event, inbound.visit.origin().name, reason);
+  }
+
+  private void handOver(List<ClientRequest> requests) {
+    try {
+      List<ClientRequest> allowed = context.gate.allowsAllGroups() ? requests : allowed(requests);
+      if (!allowed.isEmpty()) {
+        context.handler.requests(allowed, this);
+      }
     } catch (RuntimeException | Error e) {
       failed(e);
     }
@@ -105,11 +110,11 @@ final class ClientService extends ServerCall.Listener<byte[]>
     for (ClientRequest request : requests) {
       boolean isKnown =
           greetings.told(request.group()) != null && !(request instanceof ClientRequest.Greet);
-      String why = isKnown ? null : context.gate.forbids(caller, request.group());
+      String why = isKnown ? null : context.gate.forbids(inbound.caller, request.group());
       if (why == null) {
         allowed.add(request);
       } else {
-        context.warnings.warnInSum("refused a client", why);
+        warn("refused a client", why);
         refused.add(new ClientReply.Refused(request.id(), new Refusal.NotServed(why), null, null));
       }
     }
@@ -123,7 +128,7 @@ final class ClientService extends ServerCall.Listener<byte[]>
   @Override
   public void failed(Throwable why) {
     String reason = Bounds.text(why.toString());
-    context.warnings.warn("a client's stream failed", "client", reason);
+    warn("a client's stream failed", reason);
     if (!outbox.abandon(() -> close(Status.INTERNAL, reason))) {
       close(Status.INTERNAL, reason);
     }
@@ -137,7 +142,8 @@ final class ClientService extends ServerCall.Listener<byte[]>
     }
   }
 
-  private void greet(ClientHello hello) {
+  /** False if the stream ends. */
+  private boolean greet(ClientHello hello) {
     if (hello.getProtocol() != Handshake.PROTOCOL) {
       String reason =
           "the client speaks protocol "
@@ -147,9 +153,12 @@ final class ClientService extends ServerCall.Listener<byte[]>
               + " speaks "
               + Handshake.PROTOCOL
               + ": bring both to one version";
-      context.warnings.warn("refused a client", "client", reason);
+      warn("refused a client", reason);
       end(Status.FAILED_PRECONDITION, reason);
-      return;
+      return false;
+    }
+    if (!inbound.greeted()) {
+      return false;
     }
     maxReplyBytes = hello.getMaxReplyBytes();
     greeted = true;
@@ -163,35 +172,26 @@ final class ClientService extends ServerCall.Listener<byte[]>
                         .setNode(context.local.node().value())
                         .setMaxRequestBytes(Frame.MAX_PAYLOAD_BYTES))
                 .build()));
+    return true;
   }
 
   private void end(Status status, String reason) {
+    intake.end();
     outbox.abandon(() -> close(status, reason));
   }
 
-  private void readOn() {
-    synchronized (flow) {
-      if (open >= context.limits.clientRequests()
-          || outbox.queuedBytes() >= context.limits.clientReplyBytes()) {
-        paused = true;
-        return;
-      }
+  @Override
+  public @Nullable Refusal noRoom() {
+    long queued = outbox.queuedBytes();
+    if (queued >= context.limits.clientReplyBytes()) {
+      return new Refusal.Overloaded(
+          "unread bytes of this client", context.limits.clientReplyBytes(), queued);
     }
-    call.request(1);
-  }
-
-  /** Answers left: if reading pauses, goes on when half of the limits is free again. */
-  private void resume(int answered) {
-    synchronized (flow) {
-      open -= answered;
-      if (!paused
-          || open > context.limits.clientRequests() / 2
-          || outbox.queuedBytes() > context.limits.clientReplyBytes() / 2) {
-        return;
-      }
-      paused = false;
-    }
-    call.request(1);
+    Room room = context.lobby.clients;
+    return inbound.visit.holdings().isOverUnsent()
+        ? new Refusal.Overloaded(
+            "unread bytes of all clients", room.mostUnsent(), room.unsent.get())
+        : null;
   }
 
   @Override
@@ -202,11 +202,17 @@ final class ClientService extends ServerCall.Listener<byte[]>
   @Override
   public void reply(List<ClientReply> replies) {
     outbox.add(withinLimit(replies));
-    int answers = 0;
+    unsent.queued(outbox.queuedBytes());
+    int served = 0;
+    int refused = 0;
     for (ClientReply reply : replies) {
-      answers += reply instanceof ClientReply.Members ? 0 : 1;
+      if (reply instanceof ClientReply.Refused) {
+        refused++;
+      } else if (!(reply instanceof ClientReply.Members)) {
+        served++;
+      }
     }
-    resume(answers);
+    intake.answered(served, refused);
   }
 
   /** What the client could not take would end its stream; it was done all the same. */
@@ -243,12 +249,15 @@ final class ClientService extends ServerCall.Listener<byte[]>
 
   @Override
   public void transmit(List<ClientReply> batch) {
-    call.sendMessage(ReplyCodec.encode(batch));
-    resume(0);
+    Outgoing message = ReplyCodec.encode(batch);
+    unsent.transmitted(message.available(), outbox.queuedBytes());
+    call.sendMessage(message);
+    intake.answered(0, 0);
   }
 
   @Override
   public void onReady() {
+    unsent.sent(outbox.queuedBytes());
     outbox.drain();
   }
 
@@ -259,13 +268,14 @@ final class ClientService extends ServerCall.Listener<byte[]>
 
   @Override
   public void onCancel() {
+    intake.end();
+    unsent.end();
     greetings.end();
     outbox.close();
   }
 
   @Override
   public void onComplete() {
-    greetings.end();
-    outbox.close();
+    onCancel();
   }
 }

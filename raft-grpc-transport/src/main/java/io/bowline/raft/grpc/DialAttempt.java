@@ -6,10 +6,13 @@ import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
 import io.grpc.Attributes;
 import io.grpc.ClientCall;
+import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -38,7 +41,7 @@ final class DialAttempt extends PeerStream {
     this.link = link;
     this.address = address;
     this.connection = context.nextConnection();
-    this.channel = Channels.open(address, Bounds.INBOUND_BYTES, context.gate);
+    this.channel = Channels.toPeer(address, context);
     this.call = channel.newCall(Methods.dialed(Methods.PEER, kind.rpc()), Channels.OPTIONS);
   }
 
@@ -116,8 +119,25 @@ final class DialAttempt extends PeerStream {
   @Override
   void opened(LocalNode node) {
     hint(false);
+    if (connection().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress at) {
+      context.lobby.origins.know(Origins.name(at.getAddress()));
+    }
     link.opened(this);
     openLinks();
+    watchCertificate();
+  }
+
+  /** In steps, for a task that waits keeps this attempt. */
+  private void watchCertificate() {
+    X509Certificate certificate = Gate.certificate(connection());
+    if (certificate != null && !isEnded()) {
+      long left = Certificates.nanosUntil(certificate.getNotAfter().toInstant());
+      if (left > 0) {
+        context.after(Math.min(left, TimeUnit.MINUTES.toNanos(1)), this::watchCertificate);
+      } else {
+        end("the certificate of " + link.peer() + " has expired");
+      }
+    }
   }
 
   /** The groups of the host or of the peer are others now. Any thread. */

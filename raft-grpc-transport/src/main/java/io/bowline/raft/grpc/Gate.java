@@ -2,15 +2,13 @@ package io.bowline.raft.grpc;
 
 import com.google.common.base.Throwables;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Problems;
 import io.bowline.raft.transport.LocalNode;
 import io.grpc.Attributes;
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.Metadata;
-import io.grpc.ServerCredentials;
-import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -18,9 +16,10 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +32,24 @@ final class Gate {
   static final String BEARER = "Bearer ";
 
   private static final Caller ANYBODY = new Caller(Caller.Role.CLIENT, "anybody");
+
+  /** The services of a host. */
+  enum Door {
+    PEER("a peer"),
+    CLIENT("a client"),
+    HEALTH("a question for health"),
+    ADMIN("an operator");
+
+    final String who;
+
+    Door(String who) {
+      this.who = who;
+    }
+
+    boolean isOfClients() {
+      return this == CLIENT || this == HEALTH;
+    }
+  }
 
   /** Somebody is not let in; the message is for both sides. */
   static final class Refused extends Exception {
@@ -56,6 +73,19 @@ final class Gate {
     this.dialling = tls == null ? InsecureChannelCredentials.create() : NettyTls.dialling(tls);
   }
 
+  /** Of a builder: nobody speaks plaintext because they have forgotten TLS. */
+  static void requireChoice(@Nullable Tls tls, boolean plaintext, Problems problems) {
+    problems.unless(
+        tls != null || plaintext,
+        "tls=null: give it tls(...), or call plaintext() where nobody else reaches the network");
+    problems.unless(tls == null || !plaintext, "tls and plaintext are both set: set one of them");
+  }
+
+  /** Then no request need be looked at. */
+  boolean allowsAllGroups() {
+    return authorizer.equals(Authorizer.ALL_GROUPS);
+  }
+
   boolean isPlaintext() {
     return tls == null;
   }
@@ -64,10 +94,10 @@ final class Gate {
     return dialling;
   }
 
-  /** Of a listener for that node, whose certificate it must be. */
-  ServerCredentials listening(LocalNode local) throws IOException {
+  /** Of a listener: the certificate must be that node's. */
+  void requireOwn(LocalNode local) throws IOException {
     if (tls == null) {
-      return InsecureServerCredentials.create();
+      return;
     }
     Certificates.Name wanted =
         new Certificates.Name(
@@ -83,23 +113,32 @@ final class Gate {
               + "/node/"
               + local.node());
     }
-
-    return NettyTls.listening(tls, tokens != null);
   }
 
-  /** Tells of connections that end in their handshake: gRPC keeps the reason to itself. */
-  ServerTransportFilter failedHandshakes(RepeatedWarnings warnings) {
-    return new ServerTransportFilter() {
-      @Override
-      public void transportTerminated(@Nullable Attributes ofOneThatWasReady) {
-        if (tls != null && ofOneThatWasReady == null) {
-          warnings.warnInSum(
-              "a connection ended in its handshake of TLS",
-              "the other side speaks plaintext, was refused, or has refused this node; "
-                  + tls.describeOwn());
-        }
-      }
-    };
+  /** For a connection that was accepted; null without TLS. */
+  @Nullable SSLEngine answering() {
+    return tls == null ? null : NettyTls.answering(tls, tokens != null);
+  }
+
+  /** Why the handshake of a connection that was accepted has failed. */
+  String failedHandshake(Throwable cause) {
+    if (isNoTls(Throwables.getCausalChain(cause))) {
+      return "the other side speaks plaintext, or nothing that is known";
+    }
+    return "the other side was refused, or has refused this node ("
+        + Bounds.text(cause)
+        + "); "
+        + Objects.requireNonNull(tls).describeOwn();
+  }
+
+  private static boolean isNoTls(List<Throwable> causes) {
+    return causes.stream()
+        .anyMatch(cause -> cause.getClass().getSimpleName().equals("NotSslRecordException"));
+  }
+
+  /** Of this side's certificate; infinite without one. */
+  double daysLeft() {
+    return tls == null ? Double.POSITIVE_INFINITY : tls.daysLeft();
   }
 
   /** From now on until {@link #close} new files are taken. */
@@ -111,6 +150,37 @@ final class Gate {
 
   synchronized void close() {
     unwatch.run();
+  }
+
+  /** Who comes to that service. */
+  Caller caller(Door door, Attributes connection, Metadata headers) throws Refused {
+    if (tls == null) {
+      return ANYBODY;
+    } else if (door == Door.PEER) {
+      return new Caller(Caller.Role.NODE, Objects.requireNonNull(node(connection)));
+    }
+    Caller caller = door == Door.ADMIN ? holder(connection) : client(connection, headers);
+    if (caller == null) {
+      throw new Refused("an operator needs a certificate");
+    } else if (door != Door.HEALTH
+        && caller.role() == (door == Door.ADMIN ? Caller.Role.CLIENT : Caller.Role.ADMIN)) {
+      throw new Refused(
+          "this is the certificate of "
+              + caller
+              + ": use one for bowline://CLUSTER/"
+              + door.name().toLowerCase(Locale.ROOT)
+              + "/NAME");
+    }
+    return caller;
+  }
+
+  /** A reason as the other side may hear it: with TLS, who has no certificate learns nothing. */
+  String told(Attributes connection, String reason) {
+    return tls == null || certificate(connection) != null ? reason : "refused";
+  }
+
+  static @Nullable X509Certificate certificate(Attributes connection) {
+    return Certificates.of(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
   }
 
   /** The node at the other end of that connection; null without TLS. */
@@ -131,10 +201,7 @@ final class Gate {
   /**
    * The client of a stream: by its token if it has one that can be judged, else by its certificate.
    */
-  Caller client(Attributes connection, Metadata headers) throws Refused {
-    if (tls == null) {
-      return ANYBODY;
-    }
+  private Caller client(Attributes connection, Metadata headers) throws Refused {
     String token = headers.get(AUTHORIZATION);
     if (tokens != null && token != null && token.startsWith(BEARER)) {
       return new Caller(Caller.Role.CLIENT, nameOf(tokens, token.substring(BEARER.length())));
@@ -156,14 +223,8 @@ final class Gate {
 
   /** The handshake has judged the certificate; but a connection may be older than its end. */
   private static @Nullable Caller holder(Attributes connection) throws Refused {
-    SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    X509Certificate certificate;
-    try {
-      if (session == null) {
-        return null;
-      }
-      certificate = (X509Certificate) session.getPeerCertificates()[0];
-    } catch (SSLPeerUnverifiedException none) {
+    X509Certificate certificate = certificate(connection);
+    if (certificate == null) {
       return null;
     }
     String untimely = Certificates.untimely(certificate, Instant.now());
@@ -193,8 +254,7 @@ final class Gate {
   String describe(Status status, boolean wasOpen) {
     List<Throwable> causes =
         status.getCause() == null ? List.of() : Throwables.getCausalChain(status.getCause());
-    if (causes.stream()
-        .anyMatch(cause -> cause.getClass().getSimpleName().equals("NotSslRecordException"))) {
+    if (isNoTls(causes)) {
       return "it speaks plaintext, and this side TLS";
     }
     Optional<Throwable> refusedHere =

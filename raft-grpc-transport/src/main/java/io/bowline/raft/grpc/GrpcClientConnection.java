@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * One client's stream to one node. Many requests are in flight at once, and the answers come in any
@@ -28,6 +29,9 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   /** A stream that is closed sooner says nothing of its connection. */
   private static final long SILENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** Up to one frame of HTTP/2 a message is never seen by halves. */
+  private static final int SMALL_BYTES = 16 << 10;
+
   private final GrpcClientTransport transport;
   private final String address;
   private final ClientTransport.Listener listener;
@@ -36,6 +40,9 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private final ClientCall<Outgoing, byte[]> call;
   private final Outbox<ClientRequest> outbox;
   private final AtomicBoolean over = new AtomicBoolean();
+  private final AtomicBoolean hasTurn = new AtomicBoolean();
+  private final AtomicLong unsent = new AtomicLong();
+  private final Runnable drain;
   private boolean dialled;
   private boolean abandoned;
   private volatile boolean open;
@@ -58,15 +65,42 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     this.outbox =
         new Outbox<>(
             transport.queueBytes(), TransportLimits.BATCH_BYTES, ClientCodec::byteLength, this);
+    this.drain = outbox::drain;
   }
 
   void dial(Metadata headers) {
+    if (transport.channels().takeTurn(line, () -> dialLater(headers))) {
+      start(headers);
+    }
+  }
+
+  private void dialLater(Metadata headers) {
+    if (transport.channels().isRetired(line)) {
+      abandon("its connection was given up");
+    }
+    start(headers);
+  }
+
+  private void passTurn() {
+    Runnable next = hasTurn.getAndSet(false) ? transport.channels().passTurn(line) : null;
+    if (next != null) {
+      transport.after(0, next); // not here: where each fails at once, they would call each other
+    }
+  }
+
+  private void start(Metadata headers) {
+    hasTurn.set(true);
+    boolean starts;
     synchronized (call) {
-      if (abandoned) {
-        return;
+      starts = !abandoned;
+      dialled = starts;
+      if (starts) {
+        call.start(this, headers);
       }
-      dialled = true;
-      call.start(this, headers);
+    }
+    if (!starts) {
+      passTurn();
+      return;
     }
     call.request(Integer.MAX_VALUE); // answers to what was asked
     call.sendMessage(
@@ -108,6 +142,7 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
         maxRequestBytes = hello.getMaxRequestBytes();
         open = true;
         transport.channels().reached(line);
+        passTurn();
         listener.opened();
       }
       if (!received.replies().isEmpty()) {
@@ -169,7 +204,7 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   @Override
   public boolean isReady() {
-    return open && call.isReady();
+    return open && call.isReady() && (outbox.queuedBytes() <= SMALL_BYTES || line.hasRoom(drain));
   }
 
   @Override
@@ -177,7 +212,19 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     if (!line.isSilentSince(askedNanos)) {
       askedNanos = System.nanoTime();
     }
-    call.sendMessage(ClientCodec.encode(batch));
+    Outgoing message = ClientCodec.encode(batch);
+    unsent(message.available() > SMALL_BYTES ? message.available() : 0);
+    call.sendMessage(message);
+    if (!open) {
+      unsent(0);
+    } // it has ended meanwhile
+  }
+
+  /** So much of this stream is in gRPC's buffer. */
+  private void unsent(long bytes) {
+    if (bytes != 0 || unsent.get() != 0) {
+      line.unsent(bytes - unsent.getAndSet(bytes)).forEach(next -> transport.after(0, next));
+    }
   }
 
   /** Whatever was thrown on this stream ends this stream, and nothing else. */
@@ -188,6 +235,7 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   @Override
   public void onReady() {
+    unsent(0);
     outbox.drain();
   }
 
@@ -209,15 +257,19 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   @Override
   public void close() {
     retireIfSilent();
+    abandon("closed by the client");
+  }
+
+  private void abandon(String reason) {
     boolean started;
     synchronized (call) { // a call must not be cancelled before it is started
       abandoned = true;
       started = dialled;
     }
     if (started) {
-      call.cancel("closed by the client", null);
+      call.cancel(reason, null);
     } else {
-      closed("closed by the client before it was dialled");
+      closed(reason + " before it was dialled");
     }
   }
 
@@ -225,6 +277,8 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     open = false;
     outbox.close();
     transport.over(this);
+    unsent(0);
+    passTurn();
     if (over.compareAndSet(false, true)) {
       transport.channels().leave(line);
       listener.closed("the connection to " + address + " is closed: " + reason);

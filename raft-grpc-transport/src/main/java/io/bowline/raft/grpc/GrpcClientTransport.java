@@ -35,14 +35,14 @@ public final class GrpcClientTransport implements ClientTransport {
     gate.open();
   }
 
-  /** A builder; all it holds has a default. */
+  /** A builder; it must be given {@link Builder#tls} or {@link Builder#plaintext}. */
   public static Builder builder() {
     return new Builder();
   }
 
-  /** With the defaults. */
-  public static GrpcClientTransport create() {
-    return builder().build();
+  /** For nodes without TLS, with the defaults. */
+  public static GrpcClientTransport plaintext() {
+    return builder().plaintext().build();
   }
 
   /**
@@ -148,7 +148,15 @@ public final class GrpcClientTransport implements ClientTransport {
     private @Nullable Tls tls;
     private @Nullable Supplier<String> token;
 
+    private boolean plaintext;
+
     private Builder() {}
+
+    /** For nodes without TLS: whoever is on the way reads and changes all. */
+    public Builder plaintext() {
+      plaintext = true;
+      return this;
+    }
 
     /** For nodes with TLS: only a node of the cluster that these files name is talked to. */
     public Builder tls(Tls files) {
@@ -196,6 +204,7 @@ public final class GrpcClientTransport implements ClientTransport {
       problems.unless(
           tls != null || token == null,
           "tls=null, and a token is set: it would be sent in plaintext, so set tls");
+      Gate.requireChoice(tls, plaintext, problems);
       problems.throwIfAny();
       return new GrpcClientTransport(this);
     }

@@ -1,10 +1,14 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.model.GroupId;
+import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.protobuf.services.HealthStatusManager;
 import java.io.IOException;
 import java.net.BindException;
@@ -14,11 +18,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The listening side: peers, clients and health on one port. It knows netty, for {@code io.grpc}
- * alone cannot bind to one address of several.
+ * The listening side: peers, clients, operators and health on one port. It knows netty, for {@code
+ * io.grpc} alone cannot bind to one address of several.
  */
 final class GrpcListener {
   private static final long CLOSE_SECONDS = 5;
+
+  /** Of a connection without a stream. */
+  private static final long IDLE_SECONDS = 60;
+
+  /** Short enough that a connection behind a flood is accepted before its dialler gives up. */
+  private static final int BACKLOG = 1_024;
 
   private final Server server;
   private final HealthStatusManager health;
@@ -29,20 +39,33 @@ final class GrpcListener {
   }
 
   /** Listens; throws a BindException that says what to do if it cannot. */
-  static GrpcListener open(HostPort listen, PeerContext context) throws IOException {
+  static GrpcListener open(HostPort listen, PeerContext context, AdminService admin)
+      throws IOException {
+    context.gate.requireOwn(context.local);
+    Doorman doorman = new Doorman(context.gate, context.lobby);
     HealthStatusManager health = new HealthStatusManager();
     Server server =
-        NettyServerBuilder.forAddress(resolve(listen), context.gate.listening(context.local))
+        NettyServerBuilder.forAddress(
+                resolve(listen), InsecureServerCredentials.create()) // TLS is before it
+            .bossEventLoopGroup(context.loops.acceptor)
+            .workerEventLoopGroup(context.loops.workers)
+            .channelFactory(() -> listening(context))
+            .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
+            .decompressorRegistry(Channels.NO_DECOMPRESSORS)
+            .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
             .directExecutor() // callbacks only hand over
             .maxInboundMessageSize(Bounds.INBOUND_BYTES)
             .permitKeepAliveTime(Channels.KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .keepAliveTime(Channels.KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(Channels.KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .addTransportFilter(context.gate.failedHandshakes(context.warnings))
-            .addService(peers(context))
-            .addService(ClientService.define(context))
-            .addService(health.getHealthService())
+            .addTransportFilter(NettyGuard.attributes())
+            .addStreamTracerFactory(Doorman.faults())
+            .addService(peers(context, doorman))
+            .addService(ClientService.define(context, doorman))
+            .addService(admin.define(context, doorman))
+            .addService(
+                ServerInterceptors.intercept(health.getHealthService(), new HealthGuard(doorman)))
             .build();
     try {
       server.start();
@@ -51,6 +74,12 @@ final class GrpcListener {
       throw cannotListen(listen, e);
     }
     return new GrpcListener(server, health);
+  }
+
+  private static ServerChannel listening(PeerContext context) {
+    ServerChannel channel = context.loops.listening();
+    channel.pipeline().addLast(new NettyAcceptor(context.gate, context.lobby, context.loops));
+    return channel;
   }
 
   private static InetSocketAddress resolve(HostPort listen) throws IOException {
@@ -81,12 +110,14 @@ final class GrpcListener {
     return refused;
   }
 
-  private static ServerServiceDefinition peers(PeerContext context) {
+  private static ServerServiceDefinition peers(PeerContext context, Doorman doorman) {
     ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(Methods.PEER);
     for (ConnectionKind kind : ConnectionKind.values()) {
       service.addMethod(
           Methods.served(Methods.PEER, kind.rpc()),
-          (call, headers) -> PeerEndpoint.serve(context, kind, call));
+          doorman.before(
+              Gate.Door.PEER,
+              (call, headers, inbound) -> PeerEndpoint.serve(context, kind, call, inbound)));
     }
     return service.build();
   }

@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc;
 
+import io.bowline.raft.RaftHost;
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * needs them.
  *
  * <pre>{@code
- * GrpcTransport transport = GrpcTransport.builder().listen("10.0.0.7:4000").build();
+ * GrpcTransport transport = GrpcTransport.builder().listen("10.0.0.7:4000").tls(tls).build();
  * }</pre>
  */
 public final class GrpcTransport implements Transport {
@@ -36,6 +37,7 @@ public final class GrpcTransport implements Transport {
 
   private final Timer timer = new Timer("bowline-grpc-timer");
 
+  private final AdminService admin = new AdminService();
   private volatile @Nullable PeerContext context;
   private volatile @Nullable PeerLinks links;
   private volatile @Nullable GrpcListener listener;
@@ -50,7 +52,10 @@ public final class GrpcTransport implements Transport {
     this.limits = limits;
   }
 
-  /** A builder; only the address to listen on must be given. */
+  /**
+   * A builder; it must be given the address to listen on, and {@link Builder#tls} or {@link
+   * Builder#plaintext}.
+   */
   public static Builder builder() {
     return new Builder();
   }
@@ -66,20 +71,43 @@ public final class GrpcTransport implements Transport {
         new PeerContext(
             local, handler, limits, warnings, gate, timer, this::seen, this::getsSnapshots);
     Rehearsal.once();
-    GrpcListener open = GrpcListener.open(listen, started);
+    GrpcListener open;
+    try {
+      open = GrpcListener.open(listen, started, admin);
+    } catch (IOException | RuntimeException e) {
+      started.loops.close();
+      throw e;
+    }
     listener = open;
     address = reachable(open.port());
     links = new PeerLinks(started);
     context = started;
     gate.open();
     own.info("listening", "address", address());
-    if (gate.isPlaintext() && !open.isLoopback()) {
+    if (gate.isPlaintext()) {
       own.warn(
           null,
-          "listens without TLS: whoever reaches "
-              + address()
+          "listens without TLS: "
+              + (open.isLoopback() ? "each user of this machine" : "whoever reaches " + address())
               + " can read and write all data, and speak as any member; see docs/operations/security.md");
     }
+  }
+
+  /**
+   * From now on operators may see and change the groups of that host over this transport, by {@link
+   * GrpcAdmin} (docs/operations/admin.md). With TLS they need a certificate of the role {@code
+   * admin}; without it anybody may.
+   *
+   * @param host whose transport this is
+   */
+  public void serveAdmin(RaftHost host) {
+    admin.serve(Objects.requireNonNull(host, "host"));
+  }
+
+  /** The same, and they may send it a backup to make a group of. */
+  public void serveAdmin(RaftHost host, Restorer restorer) {
+    admin.restores.restorer = Objects.requireNonNull(restorer, "restorer");
+    serveAdmin(host);
   }
 
   @Override
@@ -182,6 +210,10 @@ public final class GrpcTransport implements Transport {
     }
   }
 
+  Lobby lobby() {
+    return started().lobby;
+  }
+
   private GrpcListener listening() {
     GrpcListener open = listener;
     if (open == null) {
@@ -225,6 +257,10 @@ public final class GrpcTransport implements Transport {
     if (open != null) {
       open.close();
     }
+    admin.close();
+    if (started != null) {
+      started.loops.close();
+    }
   }
 
   /** The settings of a transport; {@link #build} says everything that is wrong with them. */
@@ -238,6 +274,9 @@ public final class GrpcTransport implements Transport {
     private @Nullable Authorizer authorizer;
     private long controlBytes = TransportLimits.defaults().controlQueueBytes();
     private long entriesBytes = TransportLimits.defaults().entriesQueueBytes();
+
+    private TransportBudget budget = TransportBudget.defaults();
+    private boolean plaintext;
 
     private Builder() {}
 
@@ -263,12 +302,24 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Mutual TLS for peers and clients; without it whoever reaches the port may do anything.
+     * Mutual TLS for peers, clients and operators; this or {@link #plaintext} is required.
      *
      * @param files whose certificate names this host's cluster and node
      */
     public Builder tls(Tls files) {
       tls = files;
+      return this;
+    }
+
+    /** No TLS: whoever reaches the port may read and write all data, and speak as any member. */
+    public Builder plaintext() {
+      plaintext = true;
+      return this;
+    }
+
+    /** Default: {@link TransportBudget#defaults}. */
+    public Builder budget(TransportBudget ofClients) {
+      budget = ofClients;
       return this;
     }
 
@@ -309,11 +360,12 @@ public final class GrpcTransport implements Transport {
       problems.unless(
           tls != null || (authenticator == null && authorizer == null),
           "tls=null, and an authenticator or an authorizer is set: without TLS anybody may speak as a member, so set tls");
+      problems.given("budget", budget, "give TransportBudget.defaults()");
+      Gate.requireChoice(tls, plaintext, problems);
       problems.throwIfAny();
       Gate gate =
           new Gate(tls, authenticator, authorizer == null ? Authorizer.ALL_GROUPS : authorizer);
-      TransportLimits limits =
-          TransportLimits.defaults().withPeerQueues(controlBytes, entriesBytes);
+      TransportLimits limits = TransportLimits.defaults().with(controlBytes, entriesBytes, budget);
       return new GrpcTransport(Objects.requireNonNull(own), advertised, limits, gate);
     }
   }

@@ -7,14 +7,16 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * The three streams of {@code raft.proto}, described by hand: out goes an {@link Outgoing}, in
- * comes the array that decoding slices. A damaged message is thus found in our own callbacks, not
- * inside of gRPC.
+ * The streams of {@code raft.proto} and {@code admin.proto}, described by hand: out goes an {@link
+ * Outgoing}, in comes the array that decoding slices. A damaged message is thus found in our own
+ * callbacks, not inside of gRPC.
  */
 final class Methods {
   static final String PEER = "bowline.raft.v1.Peer";
   static final String CLIENT = "bowline.raft.v1.Client";
   static final String REQUESTS = "Requests";
+  static final String ADMIN = "bowline.raft.v1.Admin";
+  static final String ASK = "Ask";
 
   private static final MethodDescriptor.Marshaller<Outgoing> OUT =
       new MethodDescriptor.Marshaller<>() {

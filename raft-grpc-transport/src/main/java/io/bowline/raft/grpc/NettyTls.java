@@ -1,9 +1,7 @@
 package io.bowline.raft.grpc;
 
 import io.grpc.ChannelCredentials;
-import io.grpc.ServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettySslContextChannelCredentials;
-import io.grpc.netty.shaded.io.grpc.netty.NettySslContextServerCredentials;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
 import io.grpc.netty.shaded.io.netty.handler.ssl.IdentityCipherSuiteFilter;
@@ -15,6 +13,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLContextSpi;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLServerSocketFactory;
 import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.SSLSocketFactory;
@@ -31,17 +30,27 @@ final class NettyTls {
   private NettyTls() {}
 
   static ChannelCredentials dialling(Tls tls) {
-    return NettySslContextChannelCredentials.create(context(tls, true, ClientAuth.NONE));
+    return NettySslContextChannelCredentials.create(context(tls));
   }
 
   /** {@code takesTokens}: who has no certificate gets as far as a stream. */
-  static ServerCredentials listening(Tls tls, boolean takesTokens) {
-    return NettySslContextServerCredentials.create(
-        context(tls, false, takesTokens ? ClientAuth.OPTIONAL : ClientAuth.REQUIRE));
+  static SSLEngine answering(Tls tls, boolean takesTokens) {
+    SSLEngine engine = tls.context().createSSLEngine();
+    SSLParameters wanted =
+        new SSLParameters(CIPHERS.toArray(String[]::new), new String[] {"TLSv1.3"});
+    wanted.setApplicationProtocols(new String[] {"h2"});
+    if (takesTokens) {
+      wanted.setWantClientAuth(true);
+    } else {
+      wanted.setNeedClientAuth(true);
+    }
+    engine.setUseClientMode(false);
+    engine.setSSLParameters(wanted);
+    return engine;
   }
 
   @SuppressWarnings("deprecation") // the one way to give netty a context of one's own
-  private static SslContext context(Tls tls, boolean dials, ClientAuth certificates) {
+  private static SslContext context(Tls tls) {
     ApplicationProtocolConfig http2 =
         new ApplicationProtocolConfig(
             ApplicationProtocolConfig.Protocol.ALPN,
@@ -51,11 +60,11 @@ final class NettyTls {
     SSLContext newest = new SSLContext(new Newest(tls), tls.context().getProvider(), "TLSv1.3") {};
     return new JdkSslContext(
         newest,
-        dials,
+        true,
         CIPHERS,
         IdentityCipherSuiteFilter.INSTANCE,
         http2,
-        certificates,
+        ClientAuth.NONE,
         new String[] {"TLSv1.3"},
         false);
   }

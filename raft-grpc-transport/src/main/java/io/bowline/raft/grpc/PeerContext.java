@@ -6,9 +6,6 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.TransportHandler;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.Status;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,6 +26,8 @@ final class PeerContext {
   final TransportLimits limits;
   final RepeatedWarnings warnings;
   final Gate gate;
+  final Lobby lobby;
+  final NettyLoops loops;
   final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
   final Map<Route, StreamLink> routes = new ConcurrentHashMap<>();
 
@@ -57,6 +56,9 @@ final class PeerContext {
     this.limits = limits;
     this.warnings = warnings;
     this.gate = gate;
+    this.lobby =
+        new Lobby(limits.budget().withinDescriptors(), gate.isPlaintext(), warnings, timer);
+    this.loops = new NettyLoops(warnings);
     this.timer = timer;
     this.seen = seen;
     this.getsSnapshots = getsSnapshots;
@@ -64,15 +66,6 @@ final class PeerContext {
 
   Packet.NodeHello hello(ConnectionKind kind) {
     return new Packet.NodeHello(Handshake.PROTOCOL, local, kind.code());
-  }
-
-  /** Ends a call before anything is read from it. */
-  ServerCall.Listener<byte[]> turnAway(
-      String event, ServerCall<byte[], Outgoing> call, Gate.Refused why) {
-    String reason = String.valueOf(why.getMessage());
-    warnings.warnInSum(event, reason);
-    call.close(Status.UNAUTHENTICATED.withDescription(reason), new Metadata());
-    return new ServerCall.Listener<>() {};
   }
 
   /** A number for a connection that is being dialled; they grow, from 1. */

@@ -17,23 +17,33 @@ import org.jspecify.annotations.Nullable;
  * comes first; nothing else is read before it is known to be of the same cluster.
  */
 final class PeerEndpoint extends PeerStream {
+  /** Hellos for groups that are not served here, by a node that is a member of none that is. */
+  static final int MOST_UNSERVED = 1_024;
+
+  /** What is kept of a group's hello. */
+  private static final int LINK_BYTES = 512;
+
   private final ServerCall<byte[], Outgoing> call;
+  private final Inbound inbound;
 
   private PeerEndpoint(
-      PeerContext context, ConnectionKind kind, ServerCall<byte[], Outgoing> call) {
+      PeerContext context,
+      ConnectionKind kind,
+      ServerCall<byte[], Outgoing> call,
+      Inbound inbound) {
     super(context, kind);
+    this.inbound = inbound;
     this.call = call;
   }
 
   /** Answers a peer that has dialled. */
   static ServerCall.Listener<byte[]> serve(
-      PeerContext context, ConnectionKind kind, ServerCall<byte[], Outgoing> call) {
-    try {
-      context.gate.node(call.getAttributes()); // before a byte of a client's is decoded here
-    } catch (Gate.Refused refused) {
-      return context.turnAway("refused a peer", call, refused);
-    }
-    PeerEndpoint endpoint = new PeerEndpoint(context, kind, call);
+      PeerContext context,
+      ConnectionKind kind,
+      ServerCall<byte[], Outgoing> call,
+      Inbound inbound) {
+    PeerEndpoint endpoint = new PeerEndpoint(context, kind, call, inbound);
+    inbound.endsBy(endpoint::end);
     call.sendHeaders(new Metadata());
     call.setOnReadyThreshold(Outbox.READY_BYTES);
     call.request(Integer.MAX_VALUE); // what may be on its way is bounded by the leader's window
@@ -74,8 +84,12 @@ final class PeerEndpoint extends PeerStream {
 
   @Override
   void opened(LocalNode node) {
-    say(context.hello(kind));
-    context.seen(node.node());
+    if (inbound.greeted()) {
+      say(context.hello(kind));
+      context.seen(node.node());
+    } else {
+      abort("no room for another connection");
+    }
   }
 
   /** A hello is kept: if the group is not served here yet, it is handed over when it is. */
@@ -87,7 +101,13 @@ final class PeerEndpoint extends PeerStream {
       if (links.size() >= MAX_GROUPS && !links.containsKey(group)) {
         throw new IOException("over " + MAX_GROUPS + " groups on one stream");
       }
+      if (links.size() >= MOST_UNSERVED + context.groups.size() && isOutsider()) {
+        String flood = "hellos for over " + MOST_UNSERVED + " groups that are not served here";
+        inbound.visit.bar(flood);
+        throw new IOException(flood);
+      }
       StreamLink link = link(group);
+      inbound.keeps((long) LINK_BYTES * links.size());
       heard(said.number(), link);
       link.hello = hello;
       if (context.groups.contains(group)) {
@@ -104,6 +124,14 @@ final class PeerEndpoint extends PeerStream {
     } else {
       throw new IOException(word.getClass().getSimpleName() + " by the one who dials");
     }
+  }
+
+  /**
+   * A host that starts hears of all its groups before it has opened them, and so knows no member.
+   */
+  private boolean isOutsider() {
+    return !context.groups.isEmpty()
+        && context.streams.stream().noneMatch(other -> node().node().equals(other.expected()));
   }
 
   /** The host serves that group from now on: peers that asked before are answered. */

@@ -24,6 +24,9 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
   /** More groups on one stream are a fault of the other side. */
   static final int MAX_GROUPS = 1 << 16;
 
+  /** Of handshakes, as the outbox counts them: a word for each of 32,768 groups. */
+  private static final long MOST_SAID_BYTES = 32L << 20;
+
   final PeerContext context;
   final ConnectionKind kind;
   final Outbox<Packet> outbox;
@@ -198,6 +201,8 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
 
   /** From now on the other side calls it so. */
   final void heard(int number, StreamLink link) {
+    heard.remove(link.heardAs, link);
+    link.heardAs = number;
     heard.put(number, link);
   }
 
@@ -218,7 +223,7 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
   /** The stream carries that group no more, as far as the other side knows it by now. */
   final boolean drop(StreamLink link) {
     link.end();
-    heard.values().removeIf(other -> other == link);
+    heard.remove(link.heardAs, link);
     return links.remove(link.group(), link);
   }
 
@@ -246,9 +251,16 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
     refusedHere(link);
   }
 
-  /** Says what belongs to the handshake, whatever waits. */
+  /**
+   * Says what belongs to the handshake, whatever waits; but not for ever to one who does not read.
+   */
   final void say(Packet packet) {
-    outbox.add(List.of(packet));
+    if (outbox.queuedBytes() > context.limits.queueBytes(kind) + MOST_SAID_BYTES) {
+      context.warnings.warn("a peer does not read", name(), "its stream is ended");
+      abort("it does not read");
+    } else {
+      outbox.add(List.of(packet));
+    }
   }
 
   /** Ends the stream: what waits is dropped, the other side is told why. Any thread. */

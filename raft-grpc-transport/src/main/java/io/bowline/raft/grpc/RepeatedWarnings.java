@@ -2,22 +2,30 @@ package io.bowline.raft.grpc;
 
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.GroupId;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Warns of the same thing once, then at most once a minute with a count. */
+/**
+ * Warns of the same thing once, then at most once a minute with a count; and of each event only so
+ * often in a minute, whatever the words.
+ */
 final class RepeatedWarnings {
   private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final int MAX_KINDS = 1_000;
   private static final int MOST_NAMED = 4;
   private static final int LINES_IN_SUM = 10;
+  private static final int LINES_OF_ADDRESS = 4;
+  private static final int LINES_OF_PEERS = 60;
 
   private static final class Seen {
     private long loggedNanos;
@@ -27,6 +35,7 @@ final class RepeatedWarnings {
   /** The lines of one event in this minute. */
   private static final class Minute {
     private final Set<String> reasons = new HashSet<>();
+    private final List<@Nullable String> addresses = new ArrayList<>();
     private long beganNanos;
     private long suppressed;
   }
@@ -56,8 +65,10 @@ final class RepeatedWarnings {
 
   /** The same of what concerns those groups. */
   void warn(String event, Object peer, @Nullable Collection<GroupId> groups, String reason) {
-    long repeated = toReport(event + '\n' + peer + '\n' + named(groups) + '\n' + reason);
-    if (repeated >= 0) {
+    String words = peer + "\n" + named(groups) + '\n' + reason;
+    long repeated = toReport(event + '\n' + words);
+    long others = repeated < 0 ? -1 : admit("of peers: " + event, null, words, LINES_OF_PEERS);
+    if (others >= 0) {
       log.warn(
           null,
           event,
@@ -68,30 +79,48 @@ final class RepeatedWarnings {
           "reason",
           reason,
           "repeated",
-          repeated == 0 ? null : repeated);
+          repeated == 0 ? null : repeated,
+          "suppressedBefore",
+          others == 0 ? null : others);
     }
   }
 
   /** The same where a stranger chooses the words: of that event ten lines a minute in all. */
   void warnInSum(String event, String reason) {
-    long others = admit(event, reason);
+    warnInSum(event, null, reason);
+  }
+
+  /** The same, and four of them for one address. */
+  void warnInSum(String event, @Nullable String address, String reason) {
+    long others = admit(event, address, reason, LINES_IN_SUM);
     if (others >= 0) {
-      log.warn(null, event + ": " + reason, "suppressedBefore", others == 0 ? null : others);
+      log.warn(
+          null,
+          event + ": " + reason,
+          "from",
+          address,
+          "suppressedBefore",
+          others == 0 ? null : others);
     }
   }
 
   /** How many lines of that event were not written since the last one; below 0 if this is not. */
-  private synchronized long admit(String event, String reason) {
+  private synchronized long admit(
+      String event, @Nullable String address, String reason, int lines) {
     Minute minute = minutes.computeIfAbsent(event, any -> new Minute());
     long now = nanoTime.getAsLong();
     if (minute.reasons.isEmpty() || now - minute.beganNanos >= PAUSE_NANOS) {
       minute.beganNanos = now;
       minute.reasons.clear();
+      minute.addresses.clear();
     }
-    if (minute.reasons.size() == LINES_IN_SUM || !minute.reasons.add(reason)) {
+    if (minute.reasons.size() == lines
+        || (address != null && Collections.frequency(minute.addresses, address) == LINES_OF_ADDRESS)
+        || !minute.reasons.add(address + reason)) {
       minute.suppressed++;
       return -1;
     }
+    minute.addresses.add(address);
     long before = minute.suppressed;
     minute.suppressed = 0;
     return before;

@@ -1,10 +1,16 @@
 package io.bowline.raft.grpc;
 
 import io.grpc.ManagedChannel;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The connections of all clients over one transport: one to each address, with a stream for each
@@ -20,17 +26,49 @@ final class SharedChannels {
   /** Addresses come from hints too: the failures of more of them are forgotten, oldest first. */
   private static final int MOST_FAILED = 1_024;
 
+  /** Streams of one connection that wait for their hello: a node takes more for a flood. */
+  private static final int MOST_SILENT = Visit.SILENT_STREAMS * 2 / 3;
+
+  /**
+   * Large messages that gRPC has not written yet. It sends them side by side, and a node holds only
+   * so many halves.
+   */
+  private static final long MOST_UNSENT = 16 << 20;
+
   /** One connection, for as long as a stream is on it. */
   static final class Line {
     final ManagedChannel channel;
     private final String address;
     private int streams;
+    private final Queue<Runnable> waiting = new ArrayDeque<>();
+    private int silent;
+    private final Set<Runnable> blocked = new LinkedHashSet<>();
+    private long unsent;
     private volatile long heardNanos;
 
     private Line(String address, ManagedChannel channel) {
       this.address = address;
       this.channel = channel;
       this.heardNanos = System.nanoTime();
+    }
+
+    /** Whether another large message may go; if not, {@link #unsent} hands out {@code later}. */
+    synchronized boolean hasRoom(Runnable later) {
+      if (unsent >= MOST_UNSENT) {
+        blocked.add(later);
+      }
+      return unsent < MOST_UNSENT;
+    }
+
+    /** So many more bytes, or fewer; who may go on now. */
+    synchronized List<Runnable> unsent(long more) {
+      unsent += more;
+      if (unsent >= MOST_UNSENT || blocked.isEmpty()) {
+        return List.of();
+      }
+      List<Runnable> freed = List.copyOf(blocked);
+      blocked.clear();
+      return freed;
     }
 
     /** The node has sent something, on whichever stream. */
@@ -77,6 +115,27 @@ final class SharedChannels {
     }
     line.streams++;
     return line;
+  }
+
+  /** Whether a stream may begin now; if not, {@link #passTurn} hands out {@code later}. */
+  synchronized boolean takeTurn(Line line, Runnable later) {
+    if (line.silent < MOST_SILENT) {
+      line.silent++;
+      return true;
+    }
+    line.waiting.add(later);
+    return false;
+  }
+
+  /** A stream that had a turn has heard its hello, or ended: who has the turn now, or null. */
+  synchronized @Nullable Runnable passTurn(Line line) {
+    Runnable next = line.waiting.poll();
+    line.silent -= next == null ? 1 : 0;
+    return next;
+  }
+
+  synchronized boolean isRetired(Line line) {
+    return lines.get(line.address) != line;
   }
 
   /** Its node has said hello. */

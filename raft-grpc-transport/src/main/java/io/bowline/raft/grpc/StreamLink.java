@@ -22,6 +22,9 @@ final class StreamLink implements GroupLink {
   /** The newest hello on a stream that was accepted; guarded by the stream's order. */
   GroupWord.@Nullable Hello hello;
 
+  /** The other side's newest number for it. */
+  volatile int heardAs;
+
   /** Whether the host knows of it; guarded by the stream's order. */
   boolean isTold;
 

@@ -19,11 +19,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Mutual TLS 1.3 from PEM files, for {@link GrpcTransport} and {@link GrpcClientTransport}; see
  * docs/operations/security.md. A certificate names its holder by the alternative name {@code
- * bowline://CLUSTER/node/ID} or {@code bowline://CLUSTER/client/NAME}.
+ * bowline://CLUSTER/ROLE/NAME}, with the role {@code node}, {@code client} or {@code admin}.
  *
  * <p>While a transport uses it, the files are read again each second. New ones count for new
- * connections, and those that are open stay. Files that do not fit each other, or name another
- * holder, are logged and change nothing. Safe from any thread; transports may share one.
+ * connections, and those that are open stay until their certificate expires. Files that do not fit
+ * each other, or name another holder, are logged and change nothing. Safe from any thread;
+ * transports may share one.
  */
 public final class Tls {
   private static final GuardedLog LOG = GuardedLog.of(Tls.class);

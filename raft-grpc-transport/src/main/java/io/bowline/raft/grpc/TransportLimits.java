@@ -6,19 +6,24 @@ package io.bowline.raft.grpc;
  * @param controlQueueBytes votes and heartbeats that wait for one peer; more are dropped
  * @param entriesQueueBytes entries, or parts of snapshots, that wait for one peer; more are dropped
  * @param clientReplyBytes answers that wait for one client; above it its requests are not read
+ * @param budget of all connections together
  * @param clientRequests requests of one client that may be unanswered; more are not read
  */
 record TransportLimits(
-    long controlQueueBytes, long entriesQueueBytes, long clientReplyBytes, int clientRequests) {
+    long controlQueueBytes,
+    long entriesQueueBytes,
+    long clientReplyBytes,
+    int clientRequests,
+    TransportBudget budget) {
   /** Small messages that wait for a stream leave together, up to so many bytes. */
   static final int BATCH_BYTES = 64 << 10;
 
   static TransportLimits defaults() {
-    return new TransportLimits(256 << 10, 16 << 20, 16 << 20, 16_384);
+    return new TransportLimits(256 << 10, 16 << 20, 16 << 20, 16_384, TransportBudget.defaults());
   }
 
-  TransportLimits withPeerQueues(long controlBytes, long entriesBytes) {
-    return new TransportLimits(controlBytes, entriesBytes, clientReplyBytes, clientRequests);
+  TransportLimits with(long controlBytes, long entriesBytes, TransportBudget ofAll) {
+    return new TransportLimits(controlBytes, entriesBytes, clientReplyBytes, clientRequests, ofAll);
   }
 
   long queueBytes(ConnectionKind kind) {

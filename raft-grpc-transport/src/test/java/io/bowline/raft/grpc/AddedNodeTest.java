@@ -61,7 +61,7 @@ class AddedNodeTest {
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
             .node(NodeId.of(id))
-            .transport(GrpcTransport.builder().listen("127.0.0.1:0").build())
+            .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
             .open();
     hosts.add(host);
     return host;
@@ -84,7 +84,7 @@ class AddedNodeTest {
             .bootstrap(Membership.of(Member.voter(first.node(), first.address())));
     RaftHost second = host("n2");
     RaftNode<String, Long> next = group(second, new Counter()).join();
-    try (GrpcClientTransport transport = GrpcClientTransport.create();
+    try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
         RaftClient<String, Long> client =
             RaftClient.builder()
                 .group(GroupId.of("g"))

@@ -37,14 +37,14 @@ class ArchitectureTest {
 
   /** So that an embedder may put another netty beside it. */
   @ArchTest
-  static final ArchRule twoClassesKnowNetty =
+  static final ArchRule fewClassesKnowNetty =
       noClasses()
           .that()
           .resideInAPackage(RAFT + ".grpc..")
           .and()
           .doNotHaveSimpleName("GrpcListener")
           .and()
-          .doNotHaveSimpleName("NettyTls")
+          .haveNameNotMatching(".*\\.Netty\\w+(\\$.*)?")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.grpc.netty..");

@@ -65,7 +65,7 @@ final class Authority {
   }
 
   /** Valid between those days, counted from now; whom it trusts stays as it is. */
-  Held issue(Path directory, String kind, int from, int to, String... uris) throws Exception {
+  Held issue(Path directory, String kind, int from, double to, String... uris) throws Exception {
     KeyPair own = pair(kind);
     X509v3CertificateBuilder certificate = begin(new X500Name("CN=somebody"), own, from, to);
     if (uris.length > 0) {
@@ -81,7 +81,7 @@ final class Authority {
     return held;
   }
 
-  private X509v3CertificateBuilder begin(X500Name subject, KeyPair of, int from, int to) {
+  private X509v3CertificateBuilder begin(X500Name subject, KeyPair of, int from, double to) {
     return new JcaX509v3CertificateBuilder(
         name,
         BigInteger.valueOf(SERIALS.incrementAndGet()),
@@ -91,8 +91,8 @@ final class Authority {
         of.getPublic());
   }
 
-  private static Date day(int fromNow) {
-    return Date.from(Instant.now().plus(Duration.ofDays(fromNow)));
+  private static Date day(double fromNow) {
+    return Date.from(Instant.now().plus(Duration.ofSeconds((long) (fromNow * 86_400))));
   }
 
   private String signed(X509v3CertificateBuilder certificate) throws Exception {

@@ -47,7 +47,7 @@ class BackupTest {
 
   @TempDir Path directory;
   private final List<RaftHost> hosts = new ArrayList<>();
-  private final GrpcClientTransport clients = GrpcClientTransport.create();
+  private final GrpcClientTransport clients = GrpcClientTransport.plaintext();
 
   @AfterEach
   void close() {
@@ -56,7 +56,7 @@ class BackupTest {
   }
 
   private RaftHost host(String id, String address) throws RaftException {
-    GrpcTransport transport = GrpcTransport.builder().listen(address).build();
+    GrpcTransport transport = GrpcTransport.builder().plaintext().listen(address).build();
     RaftHost host =
         RaftHost.builder()
             .cluster(ClusterId.of("test"))

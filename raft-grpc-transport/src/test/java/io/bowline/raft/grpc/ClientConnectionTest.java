@@ -62,7 +62,7 @@ class ClientConnectionTest {
   @BeforeEach
   void start() throws IOException {
     node = TestHost.start("n1").serve();
-    clients = GrpcClientTransport.create();
+    clients = GrpcClientTransport.plaintext();
   }
 
   @AfterEach
@@ -237,7 +237,7 @@ class ClientConnectionTest {
   void aReplyThatTheClientCannotTakeEndsUnknownAndTheRestPasses() {
     node.answer = ClientConnectionTest::echo;
     clients.close();
-    clients = GrpcClientTransport.builder().maxReplyBytes(1000).build();
+    clients = GrpcClientTransport.builder().plaintext().maxReplyBytes(1000).build();
     Told told = new Told();
     ClientTransport.Connection connection = connect(told);
 
@@ -258,7 +258,7 @@ class ClientConnectionTest {
   void aNodeThatDoesNotAnswerIsSentABoundedNumberOfRequests() {
     node.holdAnswers = true;
     clients.close();
-    clients = GrpcClientTransport.builder().queueBytes(100_000).build();
+    clients = GrpcClientTransport.builder().plaintext().queueBytes(100_000).build();
     Told told = new Told();
     ClientTransport.Connection connection = connect(told);
 

@@ -17,7 +17,10 @@ class GrpcTransportConformanceTest extends TransportConformance {
 
   @Override
   protected Transport create(@Nullable String address) {
-    return GrpcTransport.builder().listen(address == null ? "127.0.0.1:0" : address).build();
+    return GrpcTransport.builder()
+        .plaintext()
+        .listen(address == null ? "127.0.0.1:0" : address)
+        .build();
   }
 
   @Override

@@ -58,7 +58,7 @@ class HostHealthTest {
   void theProcessServesFromListeningOnUntilItsHostBeginsToClose(@TempDir Path directory)
       throws Exception {
     Stuck stuck = new Stuck();
-    GrpcTransport transport = GrpcTransport.builder().listen("127.0.0.1:0").build();
+    GrpcTransport transport = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
     RaftHost host =
         RaftHost.builder()
             .cluster(ClusterId.of("test"))

@@ -70,7 +70,7 @@ class LargeCommandTest {
           RaftHost.builder()
               .cluster(ClusterId.of("test"))
               .node(NodeId.of(id))
-              .transport(GrpcTransport.builder().listen("127.0.0.1:0").build())
+              .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
               .maxMessageBytes(small.contains(id) ? 64 << 10 : 8 << 20)
               .open();
       hosts.add(host);
@@ -129,7 +129,7 @@ class LargeCommandTest {
   @Test
   void clientsSubmitTheLargestCommandsOfTheDefaultsManyAtATime() throws Exception {
     open(Set.of());
-    try (GrpcClientTransport transport = GrpcClientTransport.create();
+    try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
         RaftClient<String, Long> client =
             RaftClient.builder()
                 .group(GROUP)

@@ -35,7 +35,7 @@ class ListeningTest {
   @Test
   void theAdvertisedAddressIsWhatOthersAreTold() throws IOException {
     GrpcTransport.Builder builder =
-        GrpcTransport.builder().listen("0.0.0.0:0").advertise("node-1.example:0");
+        GrpcTransport.builder().plaintext().listen("0.0.0.0:0").advertise("node-1.example:0");
     try (TestHost host = TestHost.start(builder, NODE)) {
       assertThat(host.transport.address()).matches("node-1\\.example:[1-9]\\d+");
     }
@@ -43,7 +43,8 @@ class ListeningTest {
 
   @Test
   void allAddressesAreAdvertisedByTheMachinesName() throws IOException {
-    try (TestHost host = TestHost.start(GrpcTransport.builder().listen("0.0.0.0:0"), NODE)) {
+    try (TestHost host =
+        TestHost.start(GrpcTransport.builder().plaintext().listen("0.0.0.0:0"), NODE)) {
       assertThat(host.transport.address()).doesNotContain("0.0.0.0");
     }
   }
@@ -83,7 +84,7 @@ class ListeningTest {
   @Test
   void whatIsNoAddressIsRefused() {
     for (String text : new String[] {"", "localhost", ":4000", "a:b", "a:70000", "a:-1"}) {
-      GrpcTransport.Builder builder = GrpcTransport.builder().listen(text);
+      GrpcTransport.Builder builder = GrpcTransport.builder().plaintext().listen(text);
 
       assertThatThrownBy(builder::build)
           .isInstanceOf(ConfigException.class)
@@ -93,7 +94,8 @@ class ListeningTest {
 
   @Test
   void everyProblemOfATransportIsSaidAtOnce() {
-    GrpcTransport.Builder builder = GrpcTransport.builder().advertise("x").peerQueueBytes(0, -1);
+    GrpcTransport.Builder builder =
+        GrpcTransport.builder().plaintext().advertise("x").peerQueueBytes(0, -1);
 
     assertThatThrownBy(builder::build)
         .isInstanceOfSatisfying(
@@ -112,7 +114,7 @@ class ListeningTest {
   @Test
   void everyProblemOfAClientTransportIsSaidAtOnce() {
     GrpcClientTransport.Builder builder =
-        GrpcClientTransport.builder().maxReplyBytes(0).queueBytes(-5);
+        GrpcClientTransport.builder().plaintext().maxReplyBytes(0).queueBytes(-5);
 
     assertThatThrownBy(builder::build)
         .isInstanceOfSatisfying(
@@ -142,7 +144,8 @@ class ListeningTest {
 
   @Test
   void whatNeedsAStartedTransportSaysSo() throws IOException {
-    try (GrpcTransport transport = GrpcTransport.builder().listen("127.0.0.1:0").build()) {
+    try (GrpcTransport transport =
+        GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build()) {
       assertThatThrownBy(transport::address).hasMessageContaining("started first");
       assertThatThrownBy(() -> transport.openGroup(TestHost.GROUP))
           .hasMessageContaining("started first");

@@ -101,7 +101,7 @@ class ManyGroupsTest {
           RaftHost.builder()
               .cluster(ClusterId.of("test"))
               .node(NodeId.of(id))
-              .transport(GrpcTransport.builder().listen("127.0.0.1:0").build())
+              .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
               .metrics(new MicrometerMetrics(meters))
               .open();
       hosts.add(host);
@@ -232,7 +232,7 @@ class ManyGroupsTest {
     GroupId group = GroupId.of("served");
     Map<String, Long> ofOthers = LivingObjects.of(OF_A_CLIENT);
     leader(open(group));
-    GrpcClientTransport transport = GrpcClientTransport.create();
+    GrpcClientTransport transport = GrpcClientTransport.plaintext();
     ask(group, transport).close();
     int threads = LivingObjects.threads();
 

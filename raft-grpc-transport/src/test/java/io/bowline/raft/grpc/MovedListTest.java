@@ -47,7 +47,7 @@ class MovedListTest {
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
             .node(NodeId.of(id))
-            .transport(GrpcTransport.builder().listen("127.0.0.1:0").build())
+            .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
             .open();
     hosts.add(host);
     return host;

@@ -56,7 +56,7 @@ class QuickRestartTest {
     }
 
     private void listen(String address) throws Exception {
-      transport = GrpcTransport.builder().listen(address).build();
+      transport = GrpcTransport.builder().plaintext().listen(address).build();
       host = RaftHost.builder().cluster(ClusterId.of("test")).node(id).transport(transport).open();
     }
 

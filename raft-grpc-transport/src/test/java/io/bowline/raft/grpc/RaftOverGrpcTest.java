@@ -40,14 +40,14 @@ class RaftOverGrpcTest {
   private final List<TimedTransport> transports = new ArrayList<>();
   private final List<RaftHost> hosts = new ArrayList<>();
   private final List<RaftNode<String, Long>> nodes = new ArrayList<>();
-  private final GrpcClientTransport clients = GrpcClientTransport.create();
+  private final GrpcClientTransport clients = GrpcClientTransport.plaintext();
 
   @BeforeEach
   void start() throws Exception {
     List<Member> members = new ArrayList<>();
     for (String id : List.of("n1", "n2", "n3")) {
       TimedTransport transport =
-          new TimedTransport(GrpcTransport.builder().listen("127.0.0.1:0").build());
+          new TimedTransport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build());
       RaftHost host =
           RaftHost.builder()
               .cluster(ClusterId.of("test"))

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** The connections of many clients over one transport. */
 class SharedChannelsTest {
-  private final GrpcClientTransport clients = GrpcClientTransport.create();
+  private final GrpcClientTransport clients = GrpcClientTransport.plaintext();
 
   @AfterEach
   void close() {

@@ -49,7 +49,7 @@ class SnapshotOverGrpcTest {
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
             .node(NodeId.of(id))
-            .transport(GrpcTransport.builder().listen(address).build())
+            .transport(GrpcTransport.builder().plaintext().listen(address).build())
             .open();
     hosts.put(id, host);
     addresses.put(id, host.address());

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Those who come to a node with TLS and do not belong: none reaches its host, and both sides say
+ * Those who come to a node with TLS and do not belong: none reaches its host, and the node says
  * why.
  */
 class StrangersTest {
@@ -133,7 +133,7 @@ class StrangersTest {
     TestHost plain = TestHost.start("n2").serve();
     open.add(plain);
 
-    assertThat(refusal(GrpcClientTransport.builder(), node.transport.address()))
+    assertThat(refusal(GrpcClientTransport.builder().plaintext(), node.transport.address()))
         .contains("is closed");
     await().until(() -> !ofTransport.of("the other side speaks plaintext").isEmpty());
     assertThat(
@@ -194,7 +194,7 @@ class StrangersTest {
     assertThat(helloAsN2(node, tls("test/node/n3")))
         .contains("it calls itself n2, and has the certificate of node 'n3'");
     assertThat(helloAsN2(node, tls("test/client/n2"))).contains("only a node is a peer");
-    assertThat(helloAsN2(node, none)).contains("a peer needs a certificate");
+    assertThat(helloAsN2(node, none)).isEqualTo("UNAUTHENTICATED: refused");
     assertThat(ofTransport.of("refused a peer")).hasSize(3);
   }
 
@@ -215,9 +215,11 @@ class StrangersTest {
     String address = node.transport.address();
 
     assertThat(refusal(GrpcClientTransport.builder().tls(none), address))
-        .contains("needs a certificate or a token");
+        .endsWith("UNAUTHENTICATED: refused");
     assertThat(refusal(GrpcClientTransport.builder().tls(none).token(() -> "guess"), address))
-        .contains("its token proves nothing");
+        .endsWith("UNAUTHENTICATED: refused");
+    assertThat(ofTransport.of("needs a certificate or a token")).hasSize(1);
+    assertThat(ofTransport.of("its token proves nothing")).hasSize(1);
     assertThat(
             answer(
                     GrpcClientTransport.builder().tls(none).token(() -> "secret"),
@@ -248,13 +250,43 @@ class StrangersTest {
   }
 
   @Test
-  void whoListensInPlaintextBeyondItsMachineIsWarned() throws IOException {
+  void whoListensInPlaintextIsToldWhatIsExposed() throws IOException {
     open.add(TestHost.start("n1", "127.0.0.1:0", TestHost.CLUSTER, 1 << 20));
     open.add(TestHost.start("n2", "0.0.0.0:0", TestHost.CLUSTER, 1 << 20));
 
-    assertThat(ofTransport.of("listens without TLS"))
-        .singleElement()
-        .asString()
-        .contains("node n2");
+    assertThat(ofTransport.of("node n1", "listens without TLS: each user of this machine"))
+        .hasSize(1);
+    assertThat(ofTransport.of("node n2", "listens without TLS: whoever reaches")).hasSize(1);
+  }
+
+  @Test
+  void nobodySpeaksPlaintextWithoutSayingSo() {
+    assertThatThrownBy(GrpcTransport.builder().listen("127.0.0.1:0")::build)
+        .hasMessageContaining("plaintext()");
+    assertThatThrownBy(GrpcClientTransport.builder()::build).hasMessageContaining("plaintext()");
+  }
+
+  @Test
+  void anOperatorIsNoClient() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+
+    assertThat(
+            refusal(
+                GrpcClientTransport.builder().tls(tls("test/admin/ann")), node.transport.address()))
+        .contains("the certificate of admin 'ann'", "/client/NAME");
+  }
+
+  @Test
+  void aStreamEndsWithItsCertificate() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    Held brief =
+        ours.issue(directory, "EC", -1, 5 / 86_400.0, "bowline://test/client/shop").trusting(ours);
+    Told told = new Told();
+
+    clients(GrpcClientTransport.builder().tls(brief.tls())).connect(node.transport.address(), told);
+
+    await().until(() -> !told.closed.isEmpty());
+    assertThat(told.opened).isTrue();
+    assertThat(told.closed.element()).contains("has expired: dial again");
   }
 }

@@ -71,7 +71,7 @@ final class TestHost implements TransportHandler, AutoCloseable {
   static TestHost start(String id, String listen, ClusterId cluster, int maxMessageBytes)
       throws IOException {
     return start(
-        GrpcTransport.builder().listen(listen),
+        GrpcTransport.builder().plaintext().listen(listen),
         new LocalNode(cluster, NodeId.of(id), 1, maxMessageBytes));
   }
 

@@ -29,13 +29,14 @@ final class ThreeNodes implements AutoCloseable {
 
   final List<RaftHost> hosts = new ArrayList<>();
   final List<RaftNode<String, Long>> nodes = new ArrayList<>();
-  final GrpcClientTransport clients = GrpcClientTransport.create();
+  final List<GrpcTransport> transports = new ArrayList<>();
+  final GrpcClientTransport clients = GrpcClientTransport.plaintext();
 
   /** The node whose machine throws at the next command. */
   volatile @Nullable NodeId broken;
 
   ThreeNodes(Path directory, UnaryOperator<RaftHost.Builder> more) throws RaftException {
-    this(directory, more, (id, transport) -> transport);
+    this(directory, more, (id, transport) -> transport.plaintext());
   }
 
   ThreeNodes(
@@ -46,6 +47,7 @@ final class ThreeNodes implements AutoCloseable {
     for (String id : List.of("n1", "n2", "n3")) {
       GrpcTransport transport =
           wire.apply(id, GrpcTransport.builder().listen("127.0.0.1:0")).build();
+      transports.add(transport);
       hosts.add(
           more.apply(
                   RaftHost.builder()
@@ -88,6 +90,12 @@ final class ThreeNodes implements AutoCloseable {
     @Override
     public Long query(String word) {
       return counts.query(word);
+    }
+  }
+
+  void serveAdmin() {
+    for (int i = 0; i < hosts.size(); i++) {
+      transports.get(i).serveAdmin(hosts.get(i));
     }
   }
 

@@ -105,8 +105,8 @@ public final class TransportBench {
 
   /** Two hosts: n1 sends AppendEntries and requests, n2 answers. */
   private static final class Pair implements AutoCloseable {
-    final GrpcTransport n1 = GrpcTransport.builder().listen("127.0.0.1:0").build();
-    final GrpcTransport n2 = GrpcTransport.builder().listen("127.0.0.1:0").build();
+    final GrpcTransport n1 = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
+    final GrpcTransport n2 = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
     final AtomicLong done = new AtomicLong();
     final Semaphore window = new Semaphore(0);
     final Semaphore connected = new Semaphore(0);
@@ -258,7 +258,7 @@ public final class TransportBench {
    * A client with 64 outstanding requests: asks anew for each answer, one by one or by a thread.
    */
   private static final class Client implements ClientTransport.Listener, AutoCloseable {
-    private final GrpcClientTransport transport = GrpcClientTransport.create();
+    private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
     private final Pair pair;
     private final boolean byThread;
     private final AtomicLong done = new AtomicLong();

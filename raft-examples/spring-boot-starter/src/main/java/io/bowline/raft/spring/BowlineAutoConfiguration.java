@@ -12,6 +12,7 @@ import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
@@ -51,14 +52,19 @@ public final class BowlineAutoConfiguration {
     String listen = properties.listen().isEmpty() ? properties.address() : properties.listen();
     GrpcTransport.Builder transport =
         GrpcTransport.builder().listen(listen).advertise(properties.address());
-    trust.tls().ifPresent(transport::tls);
+    trust.tls().ifPresentOrElse(transport::tls, transport::plaintext);
+    GrpcTransport carrier = transport.build();
     RaftHost.Builder host =
         RaftHost.builder()
             .cluster(ClusterId.of(properties.cluster()))
             .node(NodeId.of(properties.node()))
-            .transport(transport.build());
+            .transport(carrier);
     metrics.ifAvailable(host::metrics);
-    return host.open();
+    RaftHost open = host.open();
+    if (properties.admin()) {
+      carrier.serveAdmin(open);
+    }
+    return open;
   }
 
   @Bean
@@ -82,15 +88,28 @@ public final class BowlineAutoConfiguration {
       case BOOTSTRAP -> group.bootstrap(properties.membership());
       case RESUME -> group.resume(properties.membership());
       case BOOTSTRAP_OR_RESUME -> group.bootstrapOrResume(properties.membership());
+      case RESUME_OR_JOIN -> resumeOrJoin(group, properties.membership());
       case JOIN -> group.join();
     };
+  }
+
+  private static <C, R> RaftNode<C, R> resumeOrJoin(GroupBuilder<C, R> group, Membership hints)
+      throws RaftException {
+    try {
+      return group.resume(hints);
+    } catch (RaftException e) {
+      if (e.reason() != RaftException.Reason.NO_DIRECTORY) {
+        throw e;
+      }
+      return group.join();
+    }
   }
 
   @Bean
   @ConditionalOnMissingBean
   ClientTransport raftClientTransport(Trust trust) {
     GrpcClientTransport.Builder transport = GrpcClientTransport.builder();
-    trust.tls().ifPresent(transport::tls);
+    trust.tls().ifPresentOrElse(transport::tls, transport::plaintext);
     return transport.build();
   }
 

@@ -32,7 +32,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param heartbeatInterval Time between two heartbeats of a leader.
  * @param electionTimeout Time without a leader after which a node begins an election.
  * @param timeout Deadline of each call of the node and of the client.
- * @param tls Files of mutual TLS; without them the node speaks plaintext.
+ * @param tls Files of mutual TLS. They or bowline.plaintext are required.
+ * @param plaintext No TLS: whoever reaches the node may read and write all, and speak as any
+ *     member.
+ * @param admin Whether operators are served, as by tools admin. With TLS they need a certificate of
+ *     that role; without it anybody may.
  */
 @ConfigurationProperties("bowline")
 public record BowlineProperties(
@@ -46,7 +50,9 @@ public record BowlineProperties(
     @DefaultValue("100ms") Duration heartbeatInterval,
     @DefaultValue("1s") Duration electionTimeout,
     @DefaultValue("10s") Duration timeout,
-    @DefaultValue TlsFiles tls) {
+    @DefaultValue TlsFiles tls,
+    @DefaultValue("false") boolean plaintext,
+    @DefaultValue("false") boolean admin) {
   /**
    * The files of mutual TLS, all three or none.
    *
@@ -78,6 +84,10 @@ public record BowlineProperties(
     RESUME,
     /** Whichever fits the directory. */
     BOOTSTRAP_OR_RESUME,
+    /**
+     * Resumes what is there; a node that has lost its directory joins, and waits to replace its id.
+     */
+    RESUME_OR_JOIN,
     /** The node waits to be added to a group that runs. */
     JOIN
   }
@@ -97,6 +107,10 @@ public record BowlineProperties(
         tls.given() % 3 == 0,
         "bowline.tls=%s: set certificate, key and authorities, or none of them",
         tls);
+    problems.unless(
+        plaintext == (tls.given() == 0),
+        "bowline.plaintext=%s: set either bowline.tls or bowline.plaintext=true",
+        plaintext);
     problems.throwIfAny();
   }
 

@@ -10,6 +10,7 @@ import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Founding;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -92,10 +93,21 @@ class BowlineAutoConfigurationTest {
     return run(
         Service.class,
         "bowline.cluster=test",
+        "bowline.plaintext=true",
         "bowline.node=n1",
         "bowline.members.n1=127.0.0.1:" + port,
         "bowline.directory=" + directory,
         start);
+  }
+
+  @Test
+  void aNodeWithoutItsDirectoryJoinsAndFoundsNothing() throws IOException {
+    for (int start = 0; start < 2; start++) {
+      try (ConfigurableApplicationContext context = node("bowline.start=resume-or-join")) {
+        RaftNode<?, ?> node = context.getBean(RaftNode.class);
+        assertThat(node.status().join().founding().state()).isEqualTo(Founding.State.JOINING);
+      }
+    }
   }
 
   @Test

@@ -2,9 +2,12 @@ package io.bowline.raft.examples.bench;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
+import io.bowline.raft.examples.lab.Authority;
 import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.model.Codec;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Server processes on fresh directories, and what they have used so far. */
 final class BenchCluster implements AutoCloseable {
@@ -22,6 +26,11 @@ final class BenchCluster implements AutoCloseable {
 
   final LocalCluster nodes;
   final RaftClient<byte[], Long> client;
+
+  /** Null in plaintext. */
+  final @Nullable Authority authority;
+
+  private final @Nullable Tls tls;
 
   /**
    * What was used up to some instant.
@@ -57,12 +66,45 @@ final class BenchCluster implements AutoCloseable {
   }
 
   BenchCluster(Path directory, int size, List<String> jvmFlags) throws IOException {
+    this(directory, size, jvmFlags, false);
+  }
+
+  BenchCluster(Path directory, int size, List<String> flags, boolean withTls) throws IOException {
     LocalCluster.wipe(directory);
+    List<String> jvmFlags = new ArrayList<>(flags);
+    this.authority = withTls ? new Authority(directory.resolve("certificates"), "bench") : null;
+    this.tls = authority == null ? null : Authority.tls(certify(authority, size));
+    if (authority != null) {
+      jvmFlags.add(BenchNode.tlsFlag(authority));
+    }
     this.nodes =
         new LocalCluster(directory, size, (cluster, number) -> command(cluster, number, jvmFlags));
     nodes.startAll();
     nodes.awaitLeader(PATIENCE);
-    this.client = clients().transport(GrpcClientTransport.create()).open();
+    this.client = clients().transport(transport()).open();
+  }
+
+  /** New certificates for all; the directory of the clients' one. */
+  static Path certify(Authority authority, int size) throws IOException {
+    for (int node = 1; node <= size; node++) {
+      authority.issue("node/n" + node);
+    }
+    return authority.issue("client/honest");
+  }
+
+  /** Another one, with connections of its own. */
+  GrpcClientTransport transport() {
+    return tls == null
+        ? GrpcClientTransport.plaintext()
+        : GrpcClientTransport.builder().tls(tls).build();
+  }
+
+  /** The servers get the first processor from now on, and this process the second. */
+  void separate() {
+    for (int number = 0; number < nodes.size(); number++) {
+      NodeProcess.pin(nodes.process(number).pid(), "0");
+    }
+    NodeProcess.pin(ProcessHandle.current().pid(), "1");
   }
 
   /** Of further clients; their transport is still to be given. */

@@ -30,7 +30,10 @@ import picocli.CommandLine.Option;
       Terms.class,
       StoppedFollower.class,
       ReadModes.class,
-      ManyClients.class
+      ManyClients.class,
+      TlsSpeed.class,
+      Strangers.class,
+      Shouting.class
     },
     description = "Measures a cluster of processes on this machine.")
 final class BenchMain implements Callable<Integer> {

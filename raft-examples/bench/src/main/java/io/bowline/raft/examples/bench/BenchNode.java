@@ -4,6 +4,7 @@ import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.examples.lab.Authority;
 import io.bowline.raft.examples.lab.ParentLink;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
@@ -26,7 +27,23 @@ final class BenchNode {
 
   private static final String LEASE_MILLIS = "bench.leaseMillis";
 
+  private static final String CERTIFICATES = "bench.certificates";
+
   private BenchNode() {}
+
+  /** The flag of the JVMs that speak TLS. */
+  static String tlsFlag(Authority authority) {
+    return "-D" + CERTIFICATES + "=" + authority.directory();
+  }
+
+  private static GrpcTransport transport(Member self) {
+    String certificates = System.getProperty(CERTIFICATES);
+    GrpcTransport.Builder builder = GrpcTransport.builder().listen(self.address());
+    return (certificates == null
+            ? builder.plaintext()
+            : builder.tls(Authority.tls(Path.of(certificates, "node", self.id().value()))))
+        .build();
+  }
 
   /** The flag of the JVMs that found a group with that {@code leaseBound}; 0 is no leases. */
   static String leaseFlag(long millis) {
@@ -38,7 +55,7 @@ final class BenchNode {
     Path directory = Path.of(args[1]);
     List<String> addresses = List.of(args).subList(2, args.length);
     CountingDisk disk = new CountingDisk(Stalls.watchedIfAsked(new FileDisk()));
-    GrpcTransport transport = GrpcTransport.builder().listen(addresses.get(number)).build();
+    GrpcTransport transport = transport(member(number, addresses));
     try (RaftHost host =
         RaftHost.builder()
             .cluster(ClusterId.of("bench"))

@@ -118,4 +118,10 @@ final class Machine {
       return ""; // it was closed meanwhile
     }
   }
+
+  /** Those that a process has open now. */
+  static int descriptors(long pid) {
+    String[] all = new File("/proc/" + pid + "/fd").list();
+    return all == null ? 0 : all.length;
+  }
 }

@@ -60,7 +60,7 @@ final class ManyClients implements Callable<Integer> {
     List<RaftClient<byte[], Long>> clients = new ArrayList<>();
     ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
     try (BenchCluster cluster = new BenchCluster(directory, NODES, List.of("-Xmx1g"));
-        GrpcClientTransport transport = GrpcClientTransport.create()) {
+        GrpcClientTransport transport = GrpcClientTransport.plaintext()) {
       long begin = System.nanoTime();
       while (clients.size() < count) {
         Wait.seconds(

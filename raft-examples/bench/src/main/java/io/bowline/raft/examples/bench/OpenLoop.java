@@ -29,8 +29,8 @@ final class OpenLoop implements AutoCloseable {
   final Gaps gaps = new Gaps();
   private final BenchCluster cluster;
   private final byte[] payload = new byte[32];
-  private final GrpcClientTransport transport = GrpcClientTransport.create();
-  private final Pace pace = new Pace(transport);
+  private final GrpcClientTransport transport;
+  private final Pace pace;
   private final List<RaftClient<byte[], Long>> clients = new ArrayList<>();
   private final Recorder latency = new Recorder(3);
   private final LongAdder sent = new LongAdder();
@@ -43,6 +43,8 @@ final class OpenLoop implements AutoCloseable {
   /** Nobody else may write from now on. */
   OpenLoop(BenchCluster cluster, boolean standby) throws IOException, InterruptedException {
     this.cluster = cluster;
+    this.transport = cluster.transport();
+    this.pace = new Pace(transport);
     this.countBefore = count(cluster.client);
     for (int i = 0; i < CLIENTS; i++) {
       clients.add(

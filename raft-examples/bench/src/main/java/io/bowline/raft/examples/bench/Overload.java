@@ -94,7 +94,7 @@ final class Overload implements Callable<Integer> {
         .node(NodeId.of("n1"))
         .metrics((group, node) -> waiting)
         .disk(slow == Part.DISK ? new SlowDisk(disk, (long) capacity * payloadBytes) : disk)
-        .transport(GrpcTransport.builder().listen(address).build())
+        .transport(GrpcTransport.builder().plaintext().listen(address).build())
         .open();
   }
 

@@ -67,7 +67,7 @@ final class ReadModes implements Callable<Integer> {
     flags.add("-XX:-UseDynamicNumberOfCompilerThreads"); // the time of one that ends would count
     Bounds bounds = new Bounds();
     try (BenchCluster cluster = new BenchCluster(directory, 3, flags);
-        GrpcClientTransport transport = GrpcClientTransport.create()) {
+        GrpcClientTransport transport = GrpcClientTransport.plaintext()) {
       Outcome<Long> first = cluster.client.submitAndWait(COMMAND);
       if (!(first instanceof Outcome.Committed<Long> written)) {
         throw new IOException("the first write failed: " + first);

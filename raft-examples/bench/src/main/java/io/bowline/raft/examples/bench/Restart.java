@@ -184,7 +184,7 @@ final class Restart implements Callable<Integer> {
     return RaftHost.builder()
         .cluster(ClusterId.of("bench"))
         .node(NodeId.of("n1"))
-        .transport(GrpcTransport.builder().listen(address).build())
+        .transport(GrpcTransport.builder().plaintext().listen(address).build())
         .open();
   }
 

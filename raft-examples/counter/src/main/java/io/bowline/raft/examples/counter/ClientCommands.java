@@ -26,7 +26,7 @@ abstract class ClientCommands {
   static final GroupId GROUP = GroupId.of("counters");
 
   /** All clients of this process share it; it lives as long. */
-  static final GrpcClientTransport TRANSPORT = GrpcClientTransport.create();
+  static final GrpcClientTransport TRANSPORT = GrpcClientTransport.plaintext();
 
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 

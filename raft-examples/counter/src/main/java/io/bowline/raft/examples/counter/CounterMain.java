@@ -28,13 +28,13 @@ final class CounterMain extends ClientCommands {
       @Option(names = "--child", hidden = true) boolean child)
       throws Exception {
     Counters counters = new Counters();
-    GrpcTransport transport = GrpcTransport.builder().listen(address(id)).build();
+    GrpcTransport transport = GrpcTransport.builder().plaintext().listen(address(id)).build();
     RaftHost.Builder builder = RaftHost.builder().cluster(ClusterId.of("counter"));
     try (RaftHost host = builder.node(NodeId.of(id)).transport(transport).open()) {
+      transport.serveAdmin(host);
       var group = host.group(GROUP, counters).directory(data);
       group.commands(Counters.COMMANDS).replies(Counters.COUNTS);
-      var node = start.open(group, membership());
-      NodeReports.serve(host, node, counters, child);
+      NodeReports.serve(host, start.open(group, membership()), counters, child);
     }
   }
 }

@@ -26,7 +26,7 @@ import java.util.function.LongFunction;
 final class DirectLine implements ClientTransport.Listener, AutoCloseable {
   private static final long RETRY_NANOS = 20_000_000;
 
-  private final GrpcClientTransport transport = GrpcClientTransport.create();
+  private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
   private final CompletableFuture<Boolean> opened = new CompletableFuture<>();
   private final AtomicLong ids = new AtomicLong();
   private final Map<Long, CompletableFuture<ClientReply>> waiting = new ConcurrentHashMap<>();

@@ -41,7 +41,7 @@ final class GuestBook implements StateMachine<String, Long> {
       members[i] = Member.voter(NodeId.of("n" + i), "127.0.0.1:720" + i);
     }
     Member self = members[Integer.parseInt(args[0])];
-    GrpcTransport transport = GrpcTransport.builder().listen(self.address()).build();
+    GrpcTransport transport = GrpcTransport.builder().plaintext().listen(self.address()).build();
     RaftHost.Builder builder = RaftHost.builder().cluster(ClusterId.of("guests"));
     try (RaftHost host = builder.node(self.id()).transport(transport).open()) {
       GroupBuilder<String, Long> group = host.group(GroupId.of("book"), new GuestBook());

@@ -136,6 +136,20 @@ public final class NodeProcess implements AutoCloseable {
     run("sh", "-c", "renice " + value + " -p " + threads + " >/dev/null 2>&1; true");
   }
 
+  /** Keeps all threads of a process on those processors, such as {@code 0} or {@code 0-1}. */
+  public static void pin(long pid, String processors) {
+    run(
+        "sh",
+        "-c",
+        "for t in $(ls /proc/"
+            + pid
+            + "/task); do taskset -pc "
+            + processors
+            + " $t; done >/dev/null 2>&1; taskset -p "
+            + pid
+            + " >/dev/null");
+  }
+
   private void signal(String name) {
     run("kill", "-" + name, Long.toString(pid()));
   }

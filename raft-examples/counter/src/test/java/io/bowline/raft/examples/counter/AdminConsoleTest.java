@@ -46,7 +46,7 @@ class AdminConsoleTest {
     return RaftHost.builder()
         .cluster(ClusterId.of("counter"))
         .node(NodeId.of(id))
-        .transport(GrpcTransport.builder().listen("127.0.0.1:0").build())
+        .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
         .open();
   }
 

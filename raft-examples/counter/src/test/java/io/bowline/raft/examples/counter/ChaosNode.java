@@ -63,7 +63,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
             .toArray(Member[]::new);
     ChaosNode chaos = new ChaosNode(data.resolveSibling("died"), options.number("padding"));
     String address = Objects.requireNonNull(nodes.get(self));
-    GrpcTransport.Builder builder = GrpcTransport.builder().advertise(address);
+    GrpcTransport.Builder builder = GrpcTransport.builder().plaintext().advertise(address);
     GrpcTransport transport =
         builder.listen(options.values().getOrDefault("listen", address)).build();
     RoutedTransport routed = new RoutedTransport(transport, addresses(options.text("routes")));

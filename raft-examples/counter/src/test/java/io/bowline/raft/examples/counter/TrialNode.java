@@ -56,7 +56,7 @@ final class TrialNode implements RaftListener {
         RaftHost.builder()
             .cluster(ClusterId.of("counter"))
             .node(NodeId.of(self))
-            .transport(GrpcTransport.builder().listen(nodes.text(self)).build())
+            .transport(GrpcTransport.builder().plaintext().listen(nodes.text(self)).build())
             .open()) {
       GroupBuilder<Command, List<Count>> group =
           host.group(CounterMain.GROUP, machine)

@@ -32,7 +32,7 @@ final class LocalGroup implements AutoCloseable {
 
   private final Path directory = Files.createTempDirectory("bowline-recipe");
   private final List<RaftHost> hosts = new ArrayList<>();
-  private final GrpcClientTransport transport = GrpcClientTransport.create();
+  private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
 
   LocalGroup(Supplier<TextMachine<?>> machine) throws IOException, RaftException {
     Membership members = threeVoters();
@@ -41,7 +41,7 @@ final class LocalGroup implements AutoCloseable {
           RaftHost.builder()
               .cluster(ClusterId.of("recipes"))
               .node(self.id())
-              .transport(GrpcTransport.builder().listen(self.address()).build())
+              .transport(GrpcTransport.builder().plaintext().listen(self.address()).build())
               .open();
       hosts.add(host);
       host.group(GROUP, machine.get())

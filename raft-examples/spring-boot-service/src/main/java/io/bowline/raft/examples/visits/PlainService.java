@@ -32,7 +32,7 @@ import java.util.concurrent.Executors;
 final class PlainService implements AutoCloseable {
   private static final GroupId GROUP = GroupId.of("main");
 
-  private final GrpcClientTransport transport = GrpcClientTransport.create();
+  private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
   private final ExecutorService threads = Executors.newFixedThreadPool(32);
   private final RaftHost host;
   private final RaftClient<String, Long> client;
@@ -44,7 +44,7 @@ final class PlainService implements AutoCloseable {
         RaftHost.builder()
             .cluster(ClusterId.of("visits"))
             .node(self.id())
-            .transport(GrpcTransport.builder().listen(self.address()).build())
+            .transport(GrpcTransport.builder().plaintext().listen(self.address()).build())
             .open();
     GroupBuilder<String, Long> group = host.group(GROUP, new Visits());
     group.commands(Codec.utf8()).replies(Codec.int64()).directory(directory);

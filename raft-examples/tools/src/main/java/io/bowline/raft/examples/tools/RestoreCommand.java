@@ -2,10 +2,9 @@ package io.bowline.raft.examples.tools;
 
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.examples.view.LiveView;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.GroupSettings;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
 import io.bowline.raft.storage.directory.Restoration;
@@ -14,9 +13,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import me.tongfei.progressbar.ProgressBar;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -47,8 +44,7 @@ final class RestoreCommand implements Callable<Integer> {
   @Parameters(index = "1", paramLabel = "DIR", description = "For the node; empty, or not there.")
   Path directory = Path.of("");
 
-  @Option(names = "--cluster", required = true, description = "Of the new group.")
-  String cluster = "";
+  @CommandLine.Mixin NewGroup made = new NewGroup();
 
   @Option(names = "--group", required = true, description = "Its id.")
   String group = "";
@@ -63,40 +59,46 @@ final class RestoreCommand implements Callable<Integer> {
       description = "Where it will listen.")
   String address = "";
 
-  @Option(names = "--session-seconds", description = "The lifetime of a session that is not used.")
-  long sessionSeconds =
-      Duration.ofNanos(GroupSettings.defaults().sessionLifetimeNanos()).toSeconds();
-
-  @Option(names = "--sessions", description = "How many there may be.")
-  int sessions = GroupSettings.defaults().maxSessions();
-
-  @Option(names = "--lease-millis", description = "The longest lease; 0 allows none.")
-  long leaseMillis;
-
   @Option(names = "--json", description = "For programs.")
   boolean json;
+
+  @Option(names = "--output", description = "table, or json, which is --json.")
+  Remote.Format output = Remote.Format.table;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
   @Override
   public Integer call() {
     Restoration.Wish wish = wish();
+    String twice = made.doneBefore(backup, group);
+    if (twice != null) {
+      return refuse(twice);
+    }
     try {
       Restoration.Result done = restore(wish);
+      made.note(backup, group, node + " at " + address, spec.commandLine().getErr()::println);
       Facts.of(done.identity())
           .add("founding", String.valueOf(done.identity().founding().id()))
           .add("from", done.from())
           .add("index", done.last().index())
           .add("next", "resume this node; start the others with join, and add them")
-          .print(json);
+          .print(json || output == Remote.Format.json);
       return RESTORED;
     } catch (DirectoryRefusedException | StorageException e) {
-      spec.commandLine().getErr().println(e.getMessage());
-      return REFUSED;
+      return refuse(String.valueOf(e.getMessage()));
     } catch (IOException e) {
       spec.commandLine().getErr().println(backup + " cannot be read: " + e);
       return FAILED;
     }
+  }
+
+  private int refuse(String why) {
+    if (output == Remote.Format.json) {
+      System.out.println(LiveView.json(Errand.refused("NOT_RESTORED", why)));
+    } else {
+      spec.commandLine().getErr().println(why);
+    }
+    return REFUSED;
   }
 
   private Restoration.Result restore(Restoration.Wish wish) throws IOException {
@@ -107,15 +109,9 @@ final class RestoreCommand implements Callable<Integer> {
 
   private Restoration.Wish wish() {
     try {
-      GroupSettings settings =
-          new GroupSettings(
-              TimeUnit.SECONDS.toNanos(sessionSeconds),
-              sessions,
-              GroupSettings.defaults().maxRepliesPerSession(),
-              TimeUnit.MILLISECONDS.toNanos(leaseMillis),
-              Membership.FEATURE_LEVEL);
+
       return new Restoration.Wish(
-          ClusterId.of(cluster), GroupId.of(group), NodeId.of(node), address, settings);
+          ClusterId.of(made.cluster), GroupId.of(group), NodeId.of(node), address, made.settings());
     } catch (IllegalArgumentException e) {
       throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
     }

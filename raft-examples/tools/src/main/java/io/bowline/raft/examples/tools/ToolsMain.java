@@ -2,6 +2,7 @@ package io.bowline.raft.examples.tools;
 
 import java.util.ArrayList;
 import java.util.List;
+import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -11,6 +12,8 @@ import picocli.CommandLine.Command;
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
+      AdminCommand.class,
+      DoctorCommand.class,
       SimulateCommand.class,
       HuntCommand.class,
       MutantsCommand.class,
@@ -20,9 +23,10 @@ import picocli.CommandLine.Command;
       LogCommand.class,
       RenewCommand.class,
       RecoverCommand.class,
-      RestoreCommand.class
+      RestoreCommand.class,
+      AutoComplete.GenerateCompletion.class
     },
-    description = "The simulator of Bowline at work, and what is done to a stopped directory.")
+    description = "An operator's work on running nodes and stopped directories, and the simulator.")
 final class ToolsMain {
   private ToolsMain() {}
 

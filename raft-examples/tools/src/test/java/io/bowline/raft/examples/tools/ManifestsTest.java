@@ -6,13 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
@@ -33,6 +38,8 @@ class ManifestsTest {
                 }
               });
 
+  private static final String VISITS = "../../spring-boot-service/kubernetes/visits.yaml";
+
   private static String text(String file) throws IOException {
     return Files.readString(Path.of("kubernetes", file));
   }
@@ -45,7 +52,16 @@ class ManifestsTest {
 
   private static Object resource(Object document) {
     Class<?> kind =
-        "Job".equals(((Map<?, ?>) document).get("kind")) ? Job.class : PersistentVolumeClaim.class;
+        Stream.of(
+                Job.class,
+                PersistentVolumeClaim.class,
+                ConfigMap.class,
+                Service.class,
+                PodDisruptionBudget.class,
+                StatefulSet.class)
+            .filter(known -> known.getSimpleName().equals(((Map<?, ?>) document).get("kind")))
+            .findFirst()
+            .orElseThrow();
     return STRICT.convertValue(document, kind);
   }
 
@@ -76,7 +92,42 @@ class ManifestsTest {
   }
 
   @Test
+  void theMembersStartTogetherFindEachOtherBeforeTheyAreReadyAndHandOver() throws IOException {
+    List<Object> all = read(text(VISITS));
+    Service peers = (Service) all.get(1);
+    StatefulSet members = (StatefulSet) all.get(4);
+    String hook =
+        members
+            .getSpec()
+            .getTemplate()
+            .getSpec()
+            .getContainers()
+            .get(0)
+            .getLifecycle()
+            .getPreStop()
+            .getExec()
+            .getCommand()
+            .get(2);
+
+    assertThat(peers.getMetadata().getName()).isEqualTo(members.getSpec().getServiceName());
+    assertThat(peers.getSpec().getPublishNotReadyAddresses()).isTrue();
+    assertThat(members.getSpec().getPodManagementPolicy()).isEqualTo("Parallel");
+    assertThat(((PodDisruptionBudget) all.get(3)).getSpec().getSelector())
+        .isEqualTo(members.getSpec().getSelector());
+    assertThat(
+            ToolsMain.commandLine()
+                .parseArgs(hook.replaceAll(".*tools.jar |;.*", "").split(" ", -1))
+                .subcommand()
+                .subcommand()
+                .commandSpec()
+                .name())
+        .isEqualTo("hand-over");
+  }
+
+  @Test
   void aFieldThatIsMisspeltFails() throws IOException {
+    assertThatThrownBy(() -> read(text(VISITS).replace("preStop", "beforeStop")))
+        .hasMessageContaining("beforeStop");
     String misspelt = text("campaign.yaml").replace("mountPath", "mountedAt");
 
     assertThatThrownBy(() -> read(misspelt)).hasMessageContaining("mountedAt");

@@ -1,0 +1,312 @@
+package io.bowline.raft.examples.bench;
+
+import com.google.protobuf.ByteString;
+import io.bowline.raft.examples.lab.ParentLink;
+import io.bowline.raft.grpc.proto.ClientBatch;
+import io.bowline.raft.grpc.proto.ClientHello;
+import io.bowline.raft.grpc.proto.NodeHello;
+import io.bowline.raft.grpc.proto.PeerBatch;
+import io.bowline.raft.grpc.proto.PeerPacket;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A process that attacks a node as fast as it can: {@code Attacker CERTIFICATES}. Its parent says
+ * {@code ATTACK FROM HOST PORT}, or anything else to have it burn as much time; it answers with the
+ * connections that it tried until then, and the hellos that it heard.
+ */
+final class Attacker {
+  private static final int STREAMS = 10_000;
+
+  private final Attack attack;
+  private final String from;
+  private final InetSocketAddress to;
+  private final SSLContext certificate;
+  private final Set<RawLine> lines = ConcurrentHashMap.newKeySet();
+  private final AtomicLong tries = new AtomicLong();
+  private final AtomicLong greeted = new AtomicLong();
+  private byte[] overheard = {};
+  private volatile boolean stopped;
+
+  private Attacker(Path certificates, List<String> words)
+      throws IOException, GeneralSecurityException {
+    this.attack = Attack.valueOf(words.get(0));
+    this.from = words.get(1);
+    this.to = new InetSocketAddress(words.get(2), Integer.parseInt(words.get(3)));
+    this.certificate = RawLine.context(certificates.resolve(attack.holder));
+  }
+
+  public static void main(String[] args) throws IOException {
+    AtomicReference<@Nullable Attacker> running = new AtomicReference<>();
+    daemon(
+        () -> {
+          while (true) {
+            if (running.get() != null) {
+              Wait.seconds(0.01);
+            }
+          }
+        });
+    ParentLink.serve(
+        line -> {
+          Attacker before = running.getAndSet(null);
+          String answer = before == null ? "tries=0" : before.stop();
+          List<String> words = List.of(line.split(" ", -1));
+          if (words.size() == 4) {
+            running.set(start(Path.of(args[0]), words));
+          }
+          return answer;
+        });
+  }
+
+  private static Attacker start(Path certificates, List<String> words) {
+    try {
+      Attacker attacker = new Attacker(certificates, words);
+      daemon(attacker::run);
+      return attacker;
+    } catch (IOException | GeneralSecurityException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static void daemon(Runnable task) {
+    Thread thread = new Thread(task);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private String stop() {
+    stopped = true;
+    lines.forEach(RawLine::close);
+    return "tries=" + tries + " greeted=" + greeted;
+  }
+
+  private void run() {
+    while (!stopped) {
+      try {
+        once();
+      } catch (IOException refused) {
+        // As it should be: it comes again.
+      } finally {
+        lines.forEach(RawLine::close);
+        lines.clear();
+      }
+    }
+  }
+
+  private RawLine connect() throws IOException {
+    long number = tries.incrementAndGet();
+    RawLine line =
+        new RawLine(
+            attack == Attack.MANY_ADDRESSES
+                ? "127.9." + (number >> 8 & 255) + "." + (number & 255)
+                : from,
+            to);
+    lines.add(line);
+    return line;
+  }
+
+  private void once() throws IOException {
+    switch (attack) {
+      case EXPIRED,
+          OTHER_CLUSTER,
+          OTHER_AUTHORITY,
+          MANY_ADDRESSES,
+          NO_CERTIFICATE,
+          TLS_TO_PLAINTEXT ->
+          client(connect().tls(certificate));
+      case PLAINTEXT -> client(connect().preface());
+      case OTHER_ID, CLIENT_AS_PEER -> peer(connect().tls(certificate), "n2");
+      case GARBAGE -> raw(garbage());
+      case REPLAY -> replay();
+      case CONNECTS -> connect();
+      case SLOW_LORIS -> drip();
+      case SILENT_STREAMS -> silentStreams(connect().tls(certificate));
+      case ABSURD, HELLOS -> asPeer(connect().tls(certificate));
+      case RESETS, SETTINGS, OVERSIZE, STREAMS, SESSIONS, UNFINISHED, UNREAD ->
+          asClient(connect().tls(certificate));
+    }
+  }
+
+  private void hear(RawLine line) throws IOException {
+    if (!line.isGreeted()) {
+      throw new IOException("refused");
+    }
+    greeted.incrementAndGet();
+  }
+
+  private static int hello(RawLine line) throws IOException {
+    int stream = line.open(RawLine.CLIENT);
+    line.send(
+        stream,
+        ClientBatch.newBuilder()
+            .setHello(ClientHello.newBuilder().setProtocol(2).setMaxReplyBytes(1 << 20)));
+    return stream;
+  }
+
+  private void client(RawLine line) throws IOException {
+    hello(line);
+    hear(line);
+  }
+
+  private int peer(RawLine line, String id) throws IOException {
+    int stream = line.open(RawLine.PEER);
+    NodeHello.Builder hello =
+        NodeHello.newBuilder()
+            .setProtocol(2)
+            .setCluster("bench")
+            .setNode(id)
+            .setFeatureLevel(1)
+            .setMaxMessageBytes(1 << 20)
+            .setConnection(1);
+    line.send(
+        stream, PeerBatch.newBuilder().addPackets(PeerPacket.newBuilder().setNodeHello(hello)));
+    hear(line);
+    return stream;
+  }
+
+  private static byte[] garbage() {
+    byte[] bytes = new byte[4_096];
+    ThreadLocalRandom.current().nextBytes(bytes);
+    return bytes;
+  }
+
+  private void raw(byte[] bytes) throws IOException {
+    RawLine line = connect();
+    line.write(bytes);
+    hear(line);
+  }
+
+  private void replay() throws IOException {
+    if (overheard.length == 0) {
+      RawLine honest = new RawLine("127.0.0.1", to);
+      lines.add(honest);
+      hello(honest.tls(certificate));
+      overheard = honest.isGreeted() ? honest.overheard.toByteArray() : overheard;
+    }
+    raw(overheard);
+  }
+
+  /**
+   * The beginning of a long record of TLS, and then a byte a second on each connection; one that
+   * was closed is made anew.
+   */
+  private void drip() {
+    while (!stopped) {
+      for (int missing = 1_000 - lines.size(); missing > 0 && !stopped; missing--) {
+        try {
+          connect().write(new byte[] {22, 3, 1, 63, 0});
+        } catch (IOException refused) {
+          // Found at its next byte.
+        }
+      }
+      Wait.seconds(1);
+      for (RawLine line : List.copyOf(lines)) {
+        try {
+          line.write(new byte[1]);
+        } catch (IOException closed) {
+          line.close();
+          lines.remove(line);
+        }
+      }
+    }
+  }
+
+  private void silentStreams(RawLine line) throws IOException {
+    for (int i = 0; i < STREAMS; i++) {
+      line.open(RawLine.CLIENT);
+    }
+    hear(line);
+  }
+
+  private void asPeer(RawLine line) throws IOException {
+    int stream = peer(line, "n9");
+    line.listen();
+    for (int i = 1; !stopped; i++) {
+      PeerPacket.Builder packet = PeerPacket.newBuilder().setGroup(i);
+      if (attack == Attack.HELLOS) {
+        packet
+            .getGroupHelloBuilder()
+            .setGroup("g" + i)
+            .setNumber(i)
+            .getSelfBuilder()
+            .setIncarnationLow(1)
+            .setFeatureLevel(1)
+            .setApplicationLevel(1)
+            .getStartBuilder()
+            .setCounter(1);
+      } else if (tries.get() % 2 == 0) {
+        packet.setTerm(Long.MAX_VALUE).getHeartbeatBuilder().setSession(1);
+      } else {
+        packet.setTerm(1).getRequestVoteBuilder().setLastTerm(1).setLastIndex(Long.MAX_VALUE);
+      }
+      line.send(stream, PeerBatch.newBuilder().addPackets(packet));
+      if (attack == Attack.ABSURD) {
+        line.write(new byte[0]);
+        Wait.seconds(0.02);
+        return;
+      }
+    }
+  }
+
+  private void asClient(RawLine line) throws IOException {
+    client(line);
+    if (attack != Attack.UNREAD) {
+      line.listen();
+    }
+    for (int i = 1; !stopped; i++) {
+      switch (attack) {
+        case RESETS ->
+            line.frame(RawLine.RST_STREAM, 0, line.open(RawLine.CLIENT), new byte[] {0, 0, 0, 8});
+        case SETTINGS -> line.frame(RawLine.SETTINGS, 0, 0, new byte[0]);
+        case OVERSIZE -> line.announce(hello(line), Integer.MAX_VALUE);
+        case UNFINISHED -> unfinished(line, hello(line));
+        case STREAMS -> keep(line, i);
+        default -> ask(line, i);
+      }
+    }
+  }
+
+  /** Within the window of its stream. */
+  private static void unfinished(RawLine line, int stream) throws IOException {
+    line.announce(stream, 8 << 20);
+    for (int i = 0; i < 30; i++) {
+      line.frame(RawLine.DATA, 0, stream, new byte[RawLine.FRAME_BYTES]);
+    }
+  }
+
+  private static void keep(RawLine line, int streams) throws IOException {
+    if (streams < STREAMS) {
+      hello(line);
+    } else {
+      line.write(new byte[0]);
+      Wait.seconds(0.1);
+    }
+  }
+
+  /** About 30,000 a second; on ever new streams, for one that goes beyond its window is reset. */
+  private void ask(RawLine line, int turn) throws IOException {
+    int stream = turn % 4 == 1 ? hello(line) : line.newest();
+    ClientBatch.Builder batch = ClientBatch.newBuilder();
+    batch.addRequestsBuilder().setId(1).setGroup(BenchNode.GROUP.value()).getGreetBuilder();
+    for (int id = 2; id <= 250; id++) {
+      var request = batch.addRequestsBuilder().setId(id).setTimeoutNanos(10_000_000_000L);
+      if (attack == Attack.SESSIONS) {
+        request.setOpenSession(true).setSessionKeyLow(ThreadLocalRandom.current().nextLong());
+      } else {
+        request.setQuery(ByteString.EMPTY);
+      }
+    }
+    line.send(stream, batch);
+    Wait.seconds(0.008);
+  }
+}

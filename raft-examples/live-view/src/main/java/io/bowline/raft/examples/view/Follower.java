@@ -1,0 +1,100 @@
+package io.bowline.raft.examples.view;
+
+import io.bowline.raft.grpc.GrpcAdmin;
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.AdminEvent;
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.HostView;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Surveys a cluster each second, and follows the events of each node that answers. Safe from any
+ * thread.
+ */
+public final class Follower implements AutoCloseable {
+  /** A stream has the events of the groups that were open when it began. */
+  private record Subject(String address, List<String> groups) {}
+
+  private final GrpcAdmin admin;
+  private final String group;
+  private final Supplier<Survey> surveys;
+  private final Consumer<AdminEvent> events;
+  private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
+  private final ExecutorService readers = Executors.newCachedThreadPool();
+
+  /** Of the clock's thread. */
+  private final Map<Subject, Future<?>> streams = new HashMap<>();
+
+  private volatile Survey newest = new Survey(List.of());
+
+  /**
+   * Begins.
+   *
+   * @param group empty for all
+   * @param events on a thread for each node
+   */
+  public Follower(
+      GrpcAdmin admin, String group, Supplier<Survey> surveys, Consumer<AdminEvent> events) {
+    this.admin = admin;
+    this.group = group;
+    this.surveys = surveys;
+    this.events = events;
+    Future<?> unused = clock.scheduleWithFixedDelay(this::look, 0, 1, TimeUnit.SECONDS);
+  }
+
+  Survey newest() {
+    return newest;
+  }
+
+  private void look() {
+    Survey survey = surveys.get();
+    Set<Subject> wanted = new HashSet<>();
+    for (Survey.Answer answer : survey.answers()) {
+      HostView host = answer.host();
+      if (host != null) {
+        wanted.add(
+            new Subject(
+                answer.address(), host.getGroupsList().stream().map(GroupView::getGroup).toList()));
+      }
+    }
+    streams
+        .entrySet()
+        .removeIf(
+            open ->
+                open.getValue().isDone()
+                    || (!wanted.contains(open.getKey()) && open.getValue().cancel(true)));
+    AdminRequest request = AdminRequest.newBuilder().setGroup(group).setEvents(true).build();
+    for (Subject subject : wanted) {
+      streams.computeIfAbsent(
+          subject,
+          any ->
+              readers.submit(
+                  () ->
+                      admin.ask(
+                          subject.address(),
+                          request,
+                          Duration.ofDays(365),
+                          reply -> events.accept(reply.getEvent()))));
+    }
+    newest = survey;
+  }
+
+  @Override
+  public void close() {
+    clock.shutdownNow();
+    readers.shutdownNow();
+  }
+}

@@ -1,0 +1,193 @@
+package io.bowline.raft.examples.view;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.grpc.GrpcAdmin;
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.TransferOutcome;
+import java.io.File;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.By;
+import org.openqa.selenium.Keys;
+import org.openqa.selenium.OutputType;
+import org.openqa.selenium.chrome.ChromeDriver;
+import org.openqa.selenium.chrome.ChromeDriverService;
+import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.interactions.Actions;
+
+/**
+ * The page in Chromium, over nodes that work. It leaves its screenshots in {@code target}; with
+ * {@code -Dview.seconds=60} their charts are full.
+ */
+class LiveViewTest {
+  private static final File BROWSER = new File("/usr/bin/chromium");
+  private static final File DRIVER = new File("/usr/bin/chromedriver");
+
+  @TempDir Path directory;
+  private final GrpcAdmin admin = GrpcAdmin.plaintext();
+  private BusyHosts cluster;
+  private LiveView view;
+
+  @SuppressWarnings("NullAway.Init") // by the test that needs one
+  private ChromeDriver browser;
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster = new BusyHosts(directory);
+    List<String> two = cluster.hosts.stream().limit(2).map(RaftHost::address).toList();
+    view = new LiveView(admin, "", () -> Survey.of(admin, two, "", Duration.ofSeconds(5)), 0);
+  }
+
+  @AfterEach
+  void stop() {
+    view.close();
+    admin.close();
+    cluster.close();
+  }
+
+  private String status(String request, String host) throws IOException {
+    try (Socket socket = new Socket(view.uri().getHost(), view.uri().getPort())) {
+      socket
+          .getOutputStream()
+          .write((request + " HTTP/1.1\r\nHost: " + host + "\r\n\r\n").getBytes(UTF_8));
+      return new String(socket.getInputStream().readNBytes(12), UTF_8).substring(9);
+    }
+  }
+
+  @Test
+  void itAnswersOnlyGetsOfItsOwnFilesUnderItsOwnName() throws IOException {
+    assertThat(status("GET /state.json", "localhost:1")).isEqualTo("200");
+    assertThat(status("POST /state.json", "localhost")).isEqualTo("405");
+    assertThat(status("GET /LiveView.class", "localhost")).isEqualTo("404");
+    assertThat(status("GET /state.json", "localhost.example.com")).isEqualTo("403");
+  }
+
+  @Test
+  void aPersonWatchesALeaderChangeAndANodeGo() throws IOException {
+    assumeTrue(BROWSER.exists() && DRIVER.exists(), "needs Debian's chromium and chromium-driver");
+    ChromeOptions options =
+        new ChromeOptions()
+            .setBinary(BROWSER)
+            .addArguments(
+                "--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--hide-scrollbars");
+    browser =
+        new ChromeDriver(
+            new ChromeDriverService.Builder().usingDriverExecutable(DRIVER).build(), options);
+    try {
+      screen(1280, 760, "light");
+      browser.get(view.uri().toString());
+      seesItWork();
+      seesEvents();
+      picture("desktop-light", 1280, 830, "light");
+      picture("phone-light", 390, 1500, "light");
+      usesTheKeyboard();
+      cluster.hosts.get(2).close();
+      shows("#summary", "2 of 3 nodes answer, 0 of 6 groups");
+      shows("#health", "n3 in trouble");
+      shows("#failures", "n3 at 127.0.0.1:");
+      shows("#facts", "May fail\n0");
+      picture("desktop-dark", 1280, 830, "dark");
+      picture("phone-dark", 390, 1500, "dark");
+      assertThat(browser.manage().logs().get("browser").getAll())
+          .as("errors of the script")
+          .isEmpty();
+      view.close();
+      shows("#summary", "this is its last picture");
+    } finally {
+      browser.quit();
+    }
+  }
+
+  private String text(String selector) {
+    return String.valueOf(
+        browser.executeScript(
+            "return document.querySelector(arguments[0])?.innerText ?? ''", selector));
+  }
+
+  private void shows(String selector, String words) {
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(() -> assertThat(text(selector)).contains(words));
+  }
+
+  private void seesItWork() {
+    shows("#summary", "3 of 3 nodes answer, 6 of 6 groups are healthy");
+    shows("#charts", " ms");
+    assertThat(text("#groups")).containsSubsequence(BusyHosts.GROUPS);
+    assertThat(text("#charts")).containsPattern("[1-9][\\d,.]* entries/s");
+    String applied = text("#members td:nth-child(5)");
+    await().until(() -> !text("#members td:nth-child(5)").equals(applied));
+  }
+
+  private void seesEvents() {
+    long half = Long.getLong("view.seconds", 0) * 500;
+    await().pollDelay(Duration.ofMillis(half)).forever().until(() -> true);
+    cluster.leader().snapshot().join();
+    shows("#events", "snapshot: taken at index");
+    TransferOutcome moved =
+        await()
+            .until(
+                () -> cluster.leader().admin().transfer().join(),
+                TransferOutcome.Done.class::isInstance);
+    shows("#members .leader", ((TransferOutcome.Done) moved).leader().value());
+    shows("#events", "hands over");
+    cluster.leader().admin().describe(NodeId.of("n1"), 0, List.of("zone a")).join();
+    shows("#events", "membership: index");
+    await().pollDelay(Duration.ofMillis(half)).forever().until(() -> true);
+  }
+
+  private void usesTheKeyboard() {
+    new Actions(browser)
+        .sendKeys(Keys.TAB, Keys.TAB, "orders", Keys.TAB, Keys.ARROW_DOWN)
+        .perform();
+    shows("#group", "orders-2");
+    assertThat(text("#groups")).doesNotContain("carts");
+    browser.executeScript("document.querySelector('figure').id = 'old'");
+    await().until(() -> text("#old").isEmpty());
+    assertThat(text(":focus-visible"))
+        .as("the focus outlives a new picture")
+        .startsWith("orders-2");
+    browser.findElement(By.id("filter")).sendKeys(Keys.ESCAPE);
+    new Actions(browser).sendKeys(Keys.TAB, Keys.ARROW_UP, Keys.ARROW_UP, Keys.ARROW_UP).perform();
+    shows("#group", "accounts");
+    browser.findElement(By.id("pause")).sendKeys(Keys.SPACE);
+    shows("#pause", "Go on");
+    browser.findElement(By.id("pause")).sendKeys(Keys.ENTER);
+  }
+
+  private void screen(int width, int height, String scheme) {
+    browser.executeCdpCommand(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
+    browser.executeCdpCommand(
+        "Emulation.setEmulatedMedia",
+        Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
+  }
+
+  private void picture(String name, int width, int height, String scheme) throws IOException {
+    screen(width, height, scheme);
+    Files.write(
+        Files.createDirectories(Path.of("target")).resolve("live-view-" + name + ".png"),
+        browser.getScreenshotAs(OutputType.BYTES));
+    assertThat(browser.executeScript("return document.documentElement.scrollWidth"))
+        .as("nothing sticks out")
+        .isEqualTo((long) width);
+    assertThat(browser.executeScript("return getComputedStyle(document.body).backgroundColor"))
+        .isEqualTo(scheme.equals("dark") ? "rgb(18, 21, 26)" : "rgb(245, 246, 248)");
+  }
+}

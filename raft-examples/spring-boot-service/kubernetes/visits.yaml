@@ -1,0 +1,100 @@
+# Three members of the Boot service; docs/operations/kubernetes.md says what to do with it.
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: visits }
+data:
+  # For the first start only. Once the group serves, set resume-or-join: a pod without its volume must not found anew.
+  start: bootstrap-or-resume
+---
+# The names of the members. A pod is ready when its group serves, and that takes these names.
+apiVersion: v1
+kind: Service
+metadata: { name: visits-peers }
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app: visits }
+  ports: [ { name: raft, port: 4000 } ]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: visits }
+spec:
+  selector: { app: visits }
+  ports: [ { name: http, port: 80, targetPort: 8080 } ]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: visits }
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app: visits } }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: visits }
+spec:
+  serviceName: visits-peers
+  replicas: 3
+  ordinals: { start: 1 }
+  podManagementPolicy: Parallel # the founding waits for all, and a leader needs two
+  selector: { matchLabels: { app: visits } }
+  template:
+    metadata: { labels: { app: visits } }
+    spec:
+      terminationGracePeriodSeconds: 45
+      securityContext: { runAsNonRoot: true, fsGroup: 10001 }
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: visits } } }
+      containers:
+        - name: visits
+          image: bowline-visits
+          command: [ java, -XX:MaxRAMPercentage=60, -Dsun.net.inetaddr.ttl=1, -Dsun.net.inetaddr.negative.ttl=1, -jar, /srv/visits.jar ]
+          env:
+            - name: ORDINAL
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
+            - name: BOWLINE_START
+              valueFrom: { configMapKeyRef: { name: visits, key: start } }
+            - { name: BOWLINE_NODE, value: n$(ORDINAL) }
+            - { name: BOWLINE_MEMBERS_N1, value: "visits-1.visits-peers:4000" }
+            - { name: BOWLINE_MEMBERS_N2, value: "visits-2.visits-peers:4000" }
+            - { name: BOWLINE_MEMBERS_N3, value: "visits-3.visits-peers:4000" }
+            - { name: BOWLINE_LISTEN, value: "0.0.0.0:4000" }
+            - { name: BOWLINE_DIRECTORY, value: /mnt/data/visits }
+            - { name: BOWLINE_ADMIN, value: "true" }
+            - { name: BOWLINE_PLAINTEXT, value: "false" }
+            - { name: BOWLINE_TLS_CERTIFICATE, value: /mnt/tls/$(BOWLINE_NODE)/tls.crt }
+            - { name: BOWLINE_TLS_KEY, value: /mnt/tls/$(BOWLINE_NODE)/tls.key }
+            - { name: BOWLINE_TLS_AUTHORITIES, value: /mnt/tls/$(BOWLINE_NODE)/ca.crt }
+          ports: [ { name: raft, containerPort: 4000 }, { name: http, containerPort: 8080 } ]
+          resources: { requests: { cpu: "1", memory: 1Gi }, limits: { memory: 1Gi } }
+          # Over HTTP, for the kubelet's probe of gRPC speaks no TLS. Liveness is the process's, readiness the group's.
+          startupProbe: { httpGet: { path: /actuator/health/liveness, port: 8080 }, periodSeconds: 1, failureThreshold: 120 }
+          livenessProbe: { httpGet: { path: /actuator/health/liveness, port: 8080 }, periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 3 }
+          readinessProbe: { httpGet: { path: /actuator/health/readiness, port: 8080 }, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 3 }
+          lifecycle:
+            preStop: # it leads no more while it ends its requests; the pause is for the service to forget it
+              exec:
+                command: [ sh, -c, "java -Xmx64m -XX:TieredStopAtLevel=1 -jar /srv/tools.jar admin hand-over --nodes localhost:4000 --tls /mnt/tls/$BOWLINE_NODE; sleep 2" ]
+          volumeMounts:
+            - { name: data, mountPath: /mnt/data }
+            - { name: tls, mountPath: /mnt/tls, readOnly: true } # without subPath, or renewed files never come
+      volumes:
+        - name: tls
+          projected:
+            defaultMode: 288 # 0440
+            sources:
+              - secret:
+                  name: visits-n1
+                  items: [ { key: tls.crt, path: n1/tls.crt }, { key: tls.key, path: n1/tls.key }, { key: ca.crt, path: n1/ca.crt } ]
+              - secret:
+                  name: visits-n2
+                  items: [ { key: tls.crt, path: n2/tls.crt }, { key: tls.key, path: n2/tls.key }, { key: ca.crt, path: n2/ca.crt } ]
+              - secret:
+                  name: visits-n3
+                  items: [ { key: tls.crt, path: n3/tls.crt }, { key: tls.key, path: n3/tls.key }, { key: ca.crt, path: n3/ca.crt } ]
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: { accessModes: [ ReadWriteOnce ], resources: { requests: { storage: 10Gi } } }

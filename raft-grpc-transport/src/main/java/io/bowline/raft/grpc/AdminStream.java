@@ -1,0 +1,143 @@
+package io.bowline.raft.grpc;
+
+import com.google.protobuf.ByteString;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.AdminReply;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The replies to one request of an operator, bounded in bytes. Safe from any thread. */
+final class AdminStream extends ServerCall.Listener<byte[]> implements Outbox.Exit<AdminReply> {
+  private static final int MOST_BYTES = 1 << 20;
+
+  private final ServerCall<byte[], Outgoing> call;
+  private final BiConsumer<AdminStream, byte[]> service;
+  private final Outbox<AdminReply> outbox =
+      new Outbox<>(MOST_BYTES, 0, AdminReply::getSerializedSize, this);
+  private final CompletableFuture<@Nullable Void> over = new CompletableFuture<>();
+
+  /** One permit each time that there is room again, or none is needed any more. */
+  private final Semaphore room = new Semaphore(0);
+
+  /** What comes behind the request. */
+  final Upload upload;
+
+  private boolean wasAsked;
+
+  AdminStream(ServerCall<byte[], Outgoing> call, BiConsumer<AdminStream, byte[]> service) {
+    this.call = call;
+    this.service = service;
+    this.upload = new Upload(() -> call.request(1));
+    atEnd(room::release);
+    atEnd(() -> upload.end(false));
+  }
+
+  /** When the stream has ended, however. */
+  void atEnd(Runnable task) {
+    CompletableFuture<?> unused = over.thenRun(task);
+  }
+
+  /** False if it is dropped: too much waits, or the stream is over. */
+  boolean offer(AdminReply.Builder reply) {
+    return outbox.offer(reply.build());
+  }
+
+  /** The last reply. */
+  void finish(AdminReply.Builder reply) {
+    outbox.add(List.of(reply.build()));
+    outbox.finish(() -> call.close(Status.OK, new Metadata()));
+    over.complete(null);
+  }
+
+  void finish(AdminOutcome.Builder outcome) {
+    finish(AdminReply.newBuilder().setOutcome(outcome));
+  }
+
+  /** Without one. */
+  void end(Status status, String reason) {
+    outbox.abandon(() -> call.close(status.withDescription(reason), new Metadata()));
+    over.complete(null);
+  }
+
+  /** For a backup: it waits while the operator does not read. */
+  OutputStream sink() {
+    return new OutputStream() {
+      @Override
+      public void write(int one) throws IOException {
+        write(new byte[] {(byte) one});
+      }
+
+      @Override
+      public void write(byte[] bytes, int offset, int length) throws IOException {
+        AdminReply.Builder part =
+            AdminReply.newBuilder().setPart(ByteString.copyFrom(bytes, offset, length));
+        while (!offer(part)) {
+          if (over.isDone()) {
+            throw new IOException("the operator's stream has ended");
+          }
+          room.acquireUninterruptibly();
+        }
+      }
+    };
+  }
+
+  @Override
+  public void room() {
+    room.release();
+  }
+
+  @Override
+  public boolean isReady() {
+    return call.isReady();
+  }
+
+  @Override
+  public void transmit(List<AdminReply> replies) {
+    replies.forEach(reply -> call.sendMessage(new ProtoOutgoing(reply)));
+  }
+
+  @Override
+  public void failed(Throwable why) {
+    over.complete(null);
+    call.close(Status.INTERNAL.withDescription(Bounds.text(why)), new Metadata());
+  }
+
+  @Override
+  public void onMessage(byte[] request) {
+    if (wasAsked) {
+      upload.came(request);
+    } else {
+      wasAsked = true;
+      service.accept(this, request);
+    }
+  }
+
+  @Override
+  public void onHalfClose() {
+    upload.end(true);
+  }
+
+  @Override
+  public void onReady() {
+    outbox.drain();
+  }
+
+  @Override
+  public void onCancel() {
+    outbox.close();
+    over.complete(null);
+  }
+
+  @Override
+  public void onComplete() {
+    onCancel();
+  }
+}

@@ -1,0 +1,78 @@
+package io.bowline.raft.grpc;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Stands before gRPC's health service, which would take any number of watches and keep names of any
+ * length.
+ */
+final class HealthGuard implements ServerInterceptor {
+  static final int MOST_WATCHES = 1_024;
+  private static final int MOST_BYTES = 256;
+
+  private final Doorman doorman;
+  private final AtomicInteger open = new AtomicInteger();
+
+  HealthGuard(Doorman doorman) {
+    this.doorman = doorman;
+  }
+
+  @Override
+  public <A, B> ServerCall.Listener<A> interceptCall(
+      ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> health) {
+    boolean watches = !call.getMethodDescriptor().getType().serverSendsOneMessage();
+    if (watches && open.get() >= MOST_WATCHES) {
+      return doorman.turnAway(
+          call, Gate.Door.HEALTH, Status.ABORTED, "there are " + MOST_WATCHES + " watches");
+    }
+    return doorman
+        .<A, B>before(
+            Gate.Door.HEALTH,
+            (let, same, inbound) ->
+                new Guarded<>(health.startCall(let, same), inbound, watches ? 1 : 0))
+        .startCall(call, headers);
+  }
+
+  private final class Guarded<A>
+      extends ForwardingServerCallListener.SimpleForwardingServerCallListener<A> {
+    private final Inbound inbound;
+    private final int counts;
+
+    Guarded(ServerCall.Listener<A> health, Inbound inbound, int counts) {
+      super(health);
+      this.inbound = inbound;
+      this.counts = counts;
+      open.addAndGet(counts);
+      inbound.endsBy(
+          inbound.visit::close); // its call is the health service's, and of other threads
+    }
+
+    @Override
+    public void onMessage(A question) {
+      if (((MessageLite) question).getSerializedSize() > MOST_BYTES) {
+        inbound.visit.close("it asks for the health of a name of over " + MOST_BYTES + " bytes");
+      } else if (inbound.greeted()) {
+        super.onMessage(question);
+      }
+    }
+
+    @Override
+    public void onCancel() {
+      open.addAndGet(-counts);
+      super.onCancel();
+    }
+
+    @Override
+    public void onComplete() {
+      open.addAndGet(-counts);
+      super.onComplete();
+    }
+  }
+}

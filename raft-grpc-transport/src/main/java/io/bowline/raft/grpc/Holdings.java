@@ -1,0 +1,83 @@
+package io.bowline.raft.grpc;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The bytes that one connection holds in its {@link Room}, and whether it is read. Safe from any
+ * thread.
+ */
+final class Holdings {
+  private final Room room;
+  private final Visit.Wire wire;
+  private final AtomicLong received = new AtomicLong();
+  private final AtomicLong unsent = new AtomicLong();
+  private final AtomicLong moves = new AtomicLong();
+  private volatile boolean paused;
+
+  Holdings(Room room, Visit.Wire wire) {
+    this.room = room;
+    this.wire = wire;
+  }
+
+  /** So many more, or fewer, have come and are not handed on. The connection's thread. */
+  void received(long more) {
+    room.received.addAndGet(more);
+    received.addAndGet(more);
+    if (more < 0) {
+      room.passTurn(this);
+    }
+    if (more > 0 || paused) {
+      look();
+    }
+  }
+
+  private void look() {
+    long its = received.get();
+    boolean isOver = room.isOverReceived(its);
+    if (!isOver) {
+      room.passTurn(this);
+    }
+    boolean reads = !isOver || room.takeTurn(this, its);
+    if (paused == reads) {
+      paused = !reads;
+      wire.reads(reads);
+    }
+  }
+
+  boolean isPaused() {
+    return paused;
+  }
+
+  /** Others may have made room, or passed it the turn. */
+  void lookAgain() {
+    wire.execute(this::look);
+  }
+
+  /** So many more, or fewer, of its answers wait for it. */
+  void unsent(long more) {
+    room.unsent.addAndGet(more);
+    unsent.addAndGet(more);
+  }
+
+  boolean isOverUnsent() {
+    return room.isOverUnsent(unsent.get());
+  }
+
+  boolean isOverShare() {
+    return room.isOverReceived(received.get()) || isOverUnsent();
+  }
+
+  /** Something of it was handed on. */
+  void moved() {
+    moves.lazySet(moves.get() + 1);
+  }
+
+  /** The same as long as nothing is handed on. */
+  long mark() {
+    return moves.get();
+  }
+
+  long receivedBytes() {
+    return received.get();
+  }
+}

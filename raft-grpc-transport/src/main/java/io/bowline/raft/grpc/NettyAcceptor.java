@@ -1,0 +1,73 @@
+package io.bowline.raft.grpc;
+
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import java.net.InetSocketAddress;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+
+/**
+ * Sees each connection before gRPC has spent anything on it: closes it, or puts TLS and a {@link
+ * NettyGuard} before gRPC. The acceptor's thread.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // nobody waits for a pause
+final class NettyAcceptor extends ChannelInboundHandlerAdapter {
+  /** Even to close costs: after so many it pauses, and the kernel's queue holds the flood. */
+  private static final int REFUSALS = 16;
+
+  private static final long PAUSE_MILLIS = 4;
+  private static final long FAILED_PAUSE_MILLIS = 100;
+
+  private final Gate gate;
+  private final Lobby lobby;
+  private final NettyLoops loops;
+  private int refusals;
+
+  NettyAcceptor(Gate gate, Lobby lobby, NettyLoops loops) {
+    this.gate = gate;
+    this.lobby = lobby;
+    this.loops = loops;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object accepted) {
+    Channel connection = (Channel) accepted;
+    String address =
+        connection.remoteAddress() instanceof InetSocketAddress at
+            ? Origins.name(at.getAddress())
+            : "nowhere";
+    try {
+      Origins.Token token = lobby.origins.admit(address);
+      SSLEngine engine = gate.answering();
+      if (engine != null) {
+        connection.pipeline().addLast(new SslHandler(engine, loops.handshakes));
+      }
+      connection.pipeline().addLast(new NettyGuard(connection, gate, lobby, token, engine));
+    } catch (Gate.Refused | RuntimeException refused) {
+      connection.unsafe().closeForcibly(); // it has no thread yet
+      lobby.warnings.warnInSum("refused a connection", address, Bounds.text(refused));
+      if (++refusals % REFUSALS == 0) {
+        pause(context, PAUSE_MILLIS);
+      }
+      return;
+    }
+    context.fireChannelRead(connection);
+  }
+
+  /** Such as that no descriptor is left. */
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    lobby.warnings.warnInSum("no connection is accepted", Bounds.text(cause));
+    pause(context, FAILED_PAUSE_MILLIS);
+  }
+
+  private static void pause(ChannelHandlerContext context, long millis) {
+    context.channel().config().setAutoRead(false);
+    context
+        .executor()
+        .schedule(
+            () -> context.channel().config().setAutoRead(true), millis, TimeUnit.MILLISECONDS);
+  }
+}

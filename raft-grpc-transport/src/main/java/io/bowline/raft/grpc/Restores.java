@@ -1,0 +1,78 @@
+package io.bowline.raft.grpc;
+
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
+import java.io.InputStream;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the restores that operators ask of a host, one at a time, on a thread that each may keep.
+ */
+final class Restores {
+  private final AtomicBoolean running = new AtomicBoolean();
+  volatile @Nullable Restorer restorer;
+
+  void begin(ClusterId cluster, RaftHost host, AdminRequest request, AdminStream stream) {
+    Restorer program = restorer;
+    GroupId group = GroupId.of(request.getGroup());
+    if (program == null) {
+      stream.finish(
+          Wishes.refused(
+              "NOT_SUPPORTED",
+              "the program of "
+                  + host.node()
+                  + " has given serveAdmin no Restorer: run tools restore on its machine"));
+    } else if (!cluster.value().equals(request.getRestore().getCluster())) {
+      stream.finish(
+          Wishes.refused(
+              "INVALID",
+              host.node()
+                  + " is of cluster '"
+                  + cluster
+                  + "': name that one, or ask another node"));
+    } else if (host.groups().containsKey(group)) {
+      stream.finish(
+          Wishes.refused(
+              "NOT_RESTORED",
+              host.node()
+                  + " serves group '"
+                  + group
+                  + "' already: restore on a node that does not"));
+    } else if (running.getAndSet(true)) {
+      stream.finish(Wishes.refused("RUNNING", "another restore is under way: wait for its end"));
+    } else {
+      Thread thread =
+          new Thread(
+              () ->
+                  stream.finish(
+                      run(
+                          program,
+                          group,
+                          Wishes.of(request.getRestore().getSettings()),
+                          stream.upload)),
+              "bowline-restore");
+      thread.setDaemon(true);
+      thread.start();
+    }
+  }
+
+  private AdminOutcome.Builder run(
+      Restorer program, GroupId group, GroupSettings settings, InputStream backup) {
+    try {
+      program.restore(group, settings, backup);
+      return Wishes.done(
+          "group '"
+              + group
+              + "' is founded anew on this node alone: start the others with join, and add them");
+    } catch (Exception | Error e) {
+      return Wishes.refused("NOT_RESTORED", Bounds.text(e));
+    } finally {
+      running.set(false);
+    }
+  }
+}

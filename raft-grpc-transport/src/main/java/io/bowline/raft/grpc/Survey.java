@@ -1,0 +1,131 @@
+package io.bowline.raft.grpc;
+
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.HostView;
+import io.bowline.raft.grpc.proto.MemberView;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The answers of all nodes that could be found at one time: of those that were named, and of the
+ * members that these name.
+ */
+public record Survey(List<Answer> answers) {
+  /**
+   * One node's.
+   *
+   * @param host null if it gave none
+   * @param failure why not; else empty
+   * @param clockAheadMillis how far its clock is ahead of this machine's at least; below 0 if it is
+   *     behind
+   */
+  public record Answer(
+      String address, @Nullable HostView host, String failure, long clockAheadMillis) {}
+
+  /** One node's picture of one group. */
+  public record Seen(String address, HostView host, GroupView group) {}
+
+  /** Copies the list. */
+  public Survey {
+    answers = List.copyOf(answers);
+  }
+
+  /**
+   * Asks them side by side; blocks for twice the patience at most.
+   *
+   * @param group empty for all
+   */
+  public static Survey of(
+      GrpcAdmin admin, Collection<String> addresses, String group, Duration patience) {
+    Survey named = only(admin, addresses, group, patience);
+    Set<String> ids = named.hosts().stream().map(HostView::getNode).collect(Collectors.toSet());
+    List<String> others =
+        named.hosts().stream()
+            .flatMap(host -> host.getGroupsList().stream())
+            .flatMap(view -> view.getMembersList().stream())
+            .filter(
+                member -> !ids.contains(member.getId()) && !addresses.contains(member.getAddress()))
+            .map(MemberView::getAddress)
+            .distinct()
+            .toList();
+    return new Survey(
+        Stream.concat(named.answers.stream(), only(admin, others, group, patience).answers.stream())
+            .toList());
+  }
+
+  /** The same without looking for others. */
+  public static Survey only(
+      GrpcAdmin admin, Collection<String> addresses, String group, Duration patience) {
+    ExecutorService threads = Executors.newCachedThreadPool();
+    try {
+      List<CompletableFuture<Answer>> asked =
+          addresses.stream()
+              .map(
+                  address ->
+                      CompletableFuture.supplyAsync(
+                          () -> ask(admin, address, group, patience), threads))
+              .toList();
+      return new Survey(asked.stream().map(CompletableFuture::join).toList());
+    } finally {
+      threads.shutdown();
+    }
+  }
+
+  private static Answer ask(GrpcAdmin admin, String address, String group, Duration patience) {
+    long before = System.currentTimeMillis();
+    try {
+      HostView host = admin.status(address, group, patience);
+      long there = host.getClockMillis();
+      return new Answer(
+          address, host, "", there - Math.max(before, Math.min(there, System.currentTimeMillis())));
+    } catch (IOException | IllegalArgumentException e) {
+      return new Answer(address, null, Bounds.text(e), 0);
+    }
+  }
+
+  /** Those that have answered. */
+  public List<HostView> hosts() {
+    return answers.stream().map(Answer::host).filter(Objects::nonNull).toList();
+  }
+
+  /**
+   * The pictures of each group by its id; its leader's comes first, else that of the highest term
+   * and commit index.
+   */
+  public Map<String, List<Seen>> groups() {
+    Map<String, List<Seen>> groups = new TreeMap<>();
+    for (Answer answer : answers) {
+      HostView host = answer.host();
+      if (host != null) {
+        host.getGroupsList()
+            .forEach(
+                view ->
+                    groups
+                        .computeIfAbsent(view.getGroup(), any -> new ArrayList<>())
+                        .add(new Seen(answer.address(), host, view)));
+      }
+    }
+    Comparator<GroupView> authority =
+        Comparator.comparing(GroupView::hasMayFail)
+            .thenComparing(GroupView::getTerm)
+            .thenComparing(GroupView::getCommitIndex);
+    groups
+        .values()
+        .forEach(all -> all.sort(Comparator.comparing(Seen::group, authority.reversed())));
+    return groups;
+  }
+}

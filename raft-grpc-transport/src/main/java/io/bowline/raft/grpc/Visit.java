@@ -1,0 +1,283 @@
+package io.bowline.raft.grpc;
+
+import io.grpc.Attributes;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One connection that a host has accepted, and all that bounds it (docs/operations/security.md).
+ * Confined to its own thread where nothing else is said.
+ */
+final class Visit {
+  static final Attributes.Key<Visit> KEY = Attributes.Key.create("bowline.visit");
+
+  /** For handshake and hello together, and for the hello of each later stream. */
+  static final long HELLO_SECONDS = 5;
+
+  /** Streams that have said no hello; before the first one, streams at all. */
+  static final int SILENT_STREAMS = 96;
+
+  private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(HELLO_SECONDS);
+  private static final int BYTES_BEFORE_HELLO = 64 << 10;
+  private static final int RESERVE_STREAMS = 16;
+
+  /** The socket under it. */
+  interface Wire {
+    /** Later, on its thread. From any thread. */
+    void execute(Runnable task);
+
+    /** The same after so long, unless what is returned is run. From any thread. */
+    Runnable schedule(long nanos, Runnable task);
+
+    void reads(boolean on);
+
+    void close();
+  }
+
+  final Lobby lobby;
+  final Wire wire;
+  final FrameMeter frames = new FrameMeter(System::nanoTime);
+  private final Origins.Token token;
+  private final Map<Integer, Inbound> streams = new HashMap<>();
+  private final Set<Inbound> silent = new LinkedHashSet<>();
+  private @Nullable Room room;
+  private volatile @Nullable Holdings holdings;
+  private Runnable cancelEnd = () -> {};
+  private int opening;
+  private int streamsBeforeHello;
+  private long bytesBeforeHello;
+  private boolean awaitsHellos;
+  private boolean greeted;
+  private boolean closed;
+  private Instant trustedUntil = Instant.MAX;
+
+  Visit(Lobby lobby, Origins.Token token, Wire wire) {
+    this.lobby = lobby;
+    this.token = token;
+    this.wire = wire;
+  }
+
+  Origins.Origin origin() {
+    return token.origin();
+  }
+
+  /** From its first stream on. Any thread. */
+  Holdings holdings() {
+    return Objects.requireNonNull(holdings);
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
+
+  void begin() {
+    cancelEnd = wire.schedule(HELLO_NANOS, () -> close("no hello within " + HELLO_SECONDS + " s"));
+  }
+
+  /** The handshake has taken a certificate that ends then. */
+  void trustedUntil(Instant end) {
+    trustedUntil = end;
+  }
+
+  // ---- frames, before gRPC sees them
+
+  void frame(int type, int stream, int length) {
+    if (!frames.frame(type, length)) {
+      sendAway("too many frames that carry nothing");
+    } else if (type == FrameMeter.HEADERS) {
+      opening = stream;
+      if (!greeted && ++streamsBeforeHello > SILENT_STREAMS) {
+        bar("over " + SILENT_STREAMS + " streams before a hello");
+      }
+    } else if (type == FrameMeter.DATA) {
+      Inbound to = streams.get(stream);
+      if (to != null) {
+        to.received(length);
+      }
+    }
+    bytesBeforeHello += greeted || type == FrameMeter.HEADERS ? 0 : length;
+  }
+
+  /** gRPC has seen all that came. */
+  void read() {
+    if (!greeted && bytesBeforeHello > BYTES_BEFORE_HELLO) {
+      close("over 64 KiB before a hello");
+    }
+  }
+
+  // ---- streams
+
+  /** For the stream whose headers are being read; null if there is no room for it. */
+  @Nullable Inbound open(Room in, Caller caller) throws Gate.Refused {
+    if (room == null) {
+      room = in;
+      holdings = new Holdings(in, wire);
+    }
+    if (room != in) {
+      throw new Gate.Refused("clients need a connection of their own");
+    } else if (silent.size() >= SILENT_STREAMS) {
+      bar("over " + SILENT_STREAMS + " streams without a hello");
+    }
+    if (closed || !countStream(in)) {
+      frames.refund();
+      return null;
+    }
+    Inbound stream = new Inbound(this, opening, caller);
+    streams.put(opening, stream);
+    silent.add(stream);
+    awaitHellos();
+    return stream;
+  }
+
+  private boolean countStream(Room in) {
+    if (in == lobby.reserve) {
+      return streams.size() < RESERVE_STREAMS && in.streams(1);
+    } else if (!lobby.origins.streams(origin(), 1)) {
+      return false;
+    } else if (!in.streams(1)) {
+      lobby.origins.streams(origin(), -1);
+      return false;
+    }
+    return true;
+  }
+
+  private void awaitHellos() {
+    if (!awaitsHellos && !silent.isEmpty()) {
+      awaitsHellos = true;
+      wire.schedule(HELLO_NANOS - silent.iterator().next().ageNanos(), this::endSilent);
+    }
+  }
+
+  private void endSilent() {
+    awaitsHellos = false;
+    for (Inbound stream : List.copyOf(silent)) {
+      if (stream.ageNanos() >= HELLO_NANOS && silent.remove(stream)) {
+        stream.end("no hello within " + HELLO_SECONDS + " s");
+      }
+    }
+    awaitHellos();
+  }
+
+  /** That stream has said who it is; false if the connection was closed for want of room. */
+  boolean greeted(Inbound stream) {
+    if (silent.remove(stream)) {
+      frames.refund();
+    }
+    if (!greeted && !closed) {
+      lobby.origins.greeted(token);
+      cancelEnd.run();
+      greeted = enter(Objects.requireNonNull(room));
+      if (!greeted) {
+        close(
+            "the budget of connections, "
+                + lobby.budget.connections()
+                + " and a quarter for one address, is taken");
+      } else if (!trustedUntil.equals(Instant.MAX)) {
+        cancelEnd = wire.schedule(Certificates.nanosUntil(trustedUntil), this::expired);
+      }
+    }
+    return !closed;
+  }
+
+  private boolean enter(Room in) {
+    if (!in.enter(this)) {
+      return false;
+    } else if (in == lobby.clients && !lobby.origins.connections(origin(), 1)) {
+      in.leave(this);
+      return false;
+    }
+    return true;
+  }
+
+  /** In order: a reset would look like the death of this node. */
+  private void expired() {
+    List.copyOf(streams.values())
+        .forEach(
+            stream -> stream.end("the certificate of this connection has expired: dial again"));
+    cancelEnd = wire.schedule(2 * DialAttempt.GRACE_NANOS, wire::close);
+  }
+
+  void ended(Inbound stream) {
+    silent.remove(stream);
+    if (streams.remove(stream.id, stream)) {
+      stream.release();
+      Objects.requireNonNull(room).streams(-1);
+      if (room == lobby.clients) {
+        lobby.origins.streams(origin(), -1);
+      }
+    }
+  }
+
+  // ---- ends
+
+  /** A stream has ended on what cannot be read. Any thread. */
+  void faulty() {
+    lobby.origins.faulty(origin());
+    wire.execute(
+        () -> {
+          if (!frames.fault()) {
+            sendAway("too many messages that cannot be read");
+          }
+        });
+  }
+
+  /** It holds more than its share of a room that is full, and does not move. Any thread. */
+  void stalls() {
+    wire.execute(
+        () -> {
+          String why =
+              "it holds more than its share of the budget of bytes, and neither ends a message nor reads";
+          if (holdings().receivedBytes()
+              > lobby.budget.bytes()) { // no client of ours sends as much at once
+            bar(why);
+          } else {
+            close(why);
+          }
+        });
+  }
+
+  /** A peer that is let in may come back at once: to err here would cost its group a member. */
+  private void sendAway(String why) {
+    if (greeted && room == lobby.reserve) {
+      close(why);
+    } else {
+      bar(why);
+    }
+  }
+
+  /** For what no mistake explains. */
+  void bar(String why) {
+    if (!closed) {
+      lobby.origins.bar(origin());
+      close(why + "; its address is barred for " + Origins.BARRED_SECONDS + " s");
+    }
+  }
+
+  void close(String why) {
+    if (!closed) {
+      closed = true;
+      lobby.warnings.warnInSum("closed a connection", origin().name, why);
+      wire.close();
+    }
+  }
+
+  /** The socket is closed; once. */
+  void gone() {
+    closed = true;
+    cancelEnd.run();
+    List.copyOf(streams.values()).forEach(this::ended);
+    if (greeted) {
+      Objects.requireNonNull(room).leave(this);
+      if (room == lobby.clients) {
+        lobby.origins.connections(origin(), -1);
+      }
+    }
+  }
+}

@@ -1,0 +1,260 @@
+package io.bowline.raft.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.RaftAdmin;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.grpc.ClientConnectionTest.Told;
+import io.bowline.raft.grpc.proto.AdminEvent;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.HostView;
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.Reach;
+import io.bowline.raft.model.SessionKey;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Operators over TLS: who may, and what they see. Each command and each refusal is in the tour of
+ * the tools.
+ */
+class AdminTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  @TempDir Path directory;
+  private final Authority authority = new Authority("ours");
+  private final List<AutoCloseable> open = new ArrayList<>();
+  private ThreeNodes group;
+  private String leader;
+
+  AdminTest() throws Exception {}
+
+  private Tls tls(String holder) {
+    try {
+      return authority
+          .issue(directory.resolve("tls").resolve(holder), "bowline://test/" + holder)
+          .tls();
+    } catch (Exception e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  @BeforeEach
+  void start() throws RaftException {
+    group =
+        new ThreeNodes(
+            directory,
+            host -> host,
+            (id, transport) ->
+                transport
+                    .tls(tls("node/" + id))
+                    .authorizer((caller, of) -> !caller.name().equals("intern")));
+    leader = group.hosts.get(group.leader()).address();
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    for (AutoCloseable one : open) {
+      one.close();
+    }
+    group.close();
+  }
+
+  private GrpcAdmin as(String holder) {
+    GrpcAdmin admin = GrpcAdmin.of(tls(holder));
+    open.add(admin);
+    return admin;
+  }
+
+  private static AdminRequest.Builder request() {
+    return AdminRequest.newBuilder().setGroup(ThreeNodes.GROUP.value());
+  }
+
+  private AdminOutcome outcome(GrpcAdmin admin, AdminRequest.Builder request) throws IOException {
+    return admin.ask(leader, request.build(), PATIENCE, other -> {}).getOutcome();
+  }
+
+  private RaftClient<String, Long> client(String name) {
+    GrpcClientTransport transport =
+        GrpcClientTransport.builder().tls(tls("client/" + name)).build();
+    RaftClient<String, Long> client = group.client().transport(transport).open();
+    open.addAll(List.of(client, transport));
+    return client;
+  }
+
+  @Test
+  void onlyAnOperatorIsServedAndOnlyWhereTheProgramHasAskedForIt() throws IOException {
+    assertThatThrownBy(() -> as("admin/ann").status(leader, "", PATIENCE))
+        .hasMessageContaining("serveAdmin");
+    group.serveAdmin();
+    String own = "node/" + group.hosts.get(group.leader()).node();
+
+    assertThatThrownBy(() -> as("client/shop").status(leader, "", PATIENCE))
+        .hasMessageContaining("/admin/NAME");
+    assertThat(as("admin/intern").status(leader, "", PATIENCE).getGroupsList()).isEmpty();
+    assertThat(outcome(as("admin/intern"), request().setSnapshot(true)).getReason())
+        .isEqualTo("NOT_ALLOWED");
+    assertThat(outcome(as("node/n9"), request().setTransfer("")).getReason())
+        .isEqualTo("NOT_ALLOWED");
+    assertThat(outcome(as(own), request().setCancel(true)).getReason()).isEqualTo("NOT_ALLOWED");
+    assertThat(outcome(as("admin/ann"), request()).getReason()).isEqualTo("INVALID");
+    assertThat(outcome(as(own), request().setTransfer("")).getReason()).isNotEqualTo("NOT_ALLOWED");
+  }
+
+  @Test
+  void statusAndEventsTellWhatHappens() throws Exception {
+    group.serveAdmin();
+    GrpcAdmin admin = as("admin/ann");
+    Queue<AdminEvent> events = new ConcurrentLinkedQueue<>();
+    RaftNode<String, Long> leads = group.nodes.get(group.leader());
+    Future<?> unused =
+        ForkJoinPool.commonPool()
+            .submit(
+                () ->
+                    admin.ask(
+                        leader,
+                        request().setEvents(true).build(),
+                        PATIENCE,
+                        reply -> events.add(reply.getEvent())));
+    client("shop").submitAndWait("word");
+    await()
+        .until(
+            () -> {
+              leads.watch(-1, Reach.MAJORITY).join();
+              return !events.isEmpty();
+            });
+
+    HostView host = admin.status(leader, "", PATIENCE);
+    GroupView seen = host.getGroups(0);
+    assertThat(outcome(admin, request().setTransfer("")).getKind())
+        .isEqualTo(AdminOutcome.Kind.DONE);
+
+    assertThat(host.getCertificateDays()).isBetween(29.0, 30.0);
+    assertThat(
+            List.of(seen.getRole(), seen.getTrouble(), seen.getSessions(), seen.getMembersCount()))
+        .containsExactly("LEADER", "", 1, 3);
+    assertThat(List.of(seen.getTimedCommits(), seen.getUsableBytes(), seen.getLogBytes()))
+        .allMatch(number -> number > 0);
+    assertThat(seen.getRefusedList())
+        .anyMatch(sum -> sum.getReason().equals("invalid") && sum.getLast().contains("index=-1"));
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(events)
+                    .extracting(AdminEvent::getKind)
+                    .containsSubsequence("REFUSAL", "LEADERSHIP"));
+  }
+
+  @Test
+  void aBackupIsReadAsFastAsItsRestorerTakesItAndOneThatBreaksOffFails() throws Exception {
+    GrpcAdmin admin = as("admin/ann");
+    AdminRequest.Builder wish = AdminRequest.newBuilder().setGroup("new");
+    wish.getRestoreBuilder().setCluster("test");
+    group.serveAdmin();
+    assertThat(
+            admin
+                .restore(leader, wish.build(), PATIENCE, InputStream.nullInputStream())
+                .getOutcome()
+                .getReason())
+        .isEqualTo("NOT_SUPPORTED");
+    Queue<Object> got = new ConcurrentLinkedQueue<>();
+    int leads = group.leader();
+    group
+        .transports
+        .get(leads)
+        .serveAdmin(
+            group.hosts.get(leads),
+            (id, settings, backup) -> {
+              try {
+                got.add(Arrays.hashCode(backup.readAllBytes()));
+              } catch (IOException e) {
+                got.add(String.valueOf(e.getMessage()));
+              }
+            });
+    byte[] large = new byte[20 << 20];
+    new SplittableRandom(1).nextBytes(large);
+    InputStream closed = InputStream.nullInputStream();
+    closed.close();
+
+    assertThat(
+            admin
+                .restore(leader, wish.build(), PATIENCE, new ByteArrayInputStream(large))
+                .getOutcome()
+                .getKind())
+        .isEqualTo(AdminOutcome.Kind.DONE);
+    assertThatThrownBy(
+            () ->
+                admin.restore(
+                    leader,
+                    wish.build(),
+                    PATIENCE,
+                    new SequenceInputStream(new ByteArrayInputStream(large), closed)))
+        .hasMessageContaining("closed");
+
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(got)
+                    .containsExactly(
+                        Arrays.hashCode(large),
+                        "the operator's stream has ended before the backup"));
+  }
+
+  @Test
+  void aFloodOfSessionsEndsThoseOfItsOwnName() throws Exception {
+    RaftAdmin admin = group.nodes.get(group.leader()).admin();
+    assertThat(admin.set(new GroupSettings(TimeUnit.HOURS.toNanos(1), 4, 16, 0, 1)).join())
+        .isInstanceOf(MembershipOutcome.Done.class);
+    RaftClient<String, Long> shop = client("shop");
+    shop.submitAndWait("word");
+    Told told = new Told();
+    GrpcClientTransport floods = GrpcClientTransport.builder().tls(tls("client/flood")).build();
+    open.add(floods);
+    ClientTransport.Connection flood = floods.connect(leader, told);
+    await().until(() -> told.opened);
+
+    flood.send(List.of(new ClientRequest.Greet(1, ThreeNodes.GROUP, PATIENCE.toNanos(), null)));
+    flood.send(
+        LongStream.range(2, 102)
+            .<ClientRequest>mapToObj(
+                id ->
+                    new ClientRequest.OpenSession(
+                        id, ThreeNodes.GROUP, PATIENCE.toNanos(), new SessionKey(id, id)))
+            .toList());
+
+    await()
+        .until(
+            () -> told.replies.stream().filter(ClientReply.Done.class::isInstance).count() == 100);
+    assertThat(shop.submitAndWait("word")).extracting("reply").isEqualTo(2L);
+    assertThat(admin.status().join().service().refused())
+        .noneMatch(sum -> sum.reason().equals("session_expired"));
+  }
+}

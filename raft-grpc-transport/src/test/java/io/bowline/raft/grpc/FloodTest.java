@@ -1,0 +1,339 @@
+package io.bowline.raft.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.grpc.ClientConnectionTest.Told;
+import io.bowline.raft.grpc.proto.PeerBatch;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.LocalNode;
+import io.grpc.health.v1.HealthCheckRequest;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Each bound of a listener, reached from another address than that of a client who must still be
+ * served. What they cost under load is measured by {@code bench strangers}.
+ */
+class FloodTest {
+  private static final String STRANGER = "127.0.0.66";
+  private static final String REQUESTS = Methods.CLIENT + "/" + Methods.REQUESTS;
+  private static final Duration SOON = Duration.ofSeconds(3);
+
+  private final Warnings warnings = new Warnings();
+  private final List<AutoCloseable> open = new ArrayList<>();
+  private final GrpcClientTransport clients = GrpcClientTransport.plaintext();
+  private TestHost node;
+
+  @BeforeEach
+  void start() throws IOException {
+    GrpcTransport.Builder builder =
+        GrpcTransport.builder()
+            .plaintext()
+            .listen("127.0.0.1:0")
+            .budget(new TransportBudget(1_024, 2_048, 1_000, 65 << 20));
+    node =
+        TestHost.start(builder, new LocalNode(TestHost.CLUSTER, NodeId.of("n1"), 1, 1 << 20))
+            .serve();
+  }
+
+  @AfterEach
+  void anHonestClientIsStillServed() throws Exception {
+    try (warnings;
+        clients;
+        TestHost closed = node) {
+      closed.answerHeld();
+      Told told = new Told();
+      connect(told).send(queries(1));
+      await().until(() -> !told.replies.isEmpty());
+      assertThat(warnings.of()).hasSizeLessThan(25);
+    } finally {
+      for (AutoCloseable one : open) {
+        one.close();
+      }
+    }
+  }
+
+  private ClientTransport.Connection connect(Told told) {
+    ClientTransport.Connection connection = clients.connect(node.transport.address(), told);
+    await().pollInterval(Duration.ofMillis(2)).until(() -> told.opened);
+    return connection;
+  }
+
+  private static List<ClientRequest> queries(int count) {
+    return LongStream.rangeClosed(1, count)
+        .<ClientRequest>mapToObj(
+            id -> new ClientRequest.Query(id, TestHost.GROUP, 1_000_000, Payload.EMPTY))
+        .toList();
+  }
+
+  private RawConnection stranger() throws IOException {
+    RawConnection connection = new RawConnection(STRANGER, node.transport.address());
+    open.add(connection);
+    return connection;
+  }
+
+  private void awaitWarning(String... words) {
+    await().atMost(Duration.ofSeconds(30)).until(() -> !warnings.of(words).isEmpty());
+  }
+
+  @Test
+  void silentConnectionsAreFewAndEndAndSoDoSilentStreams() throws IOException {
+    RawConnection first = stranger();
+    RawConnection greeted = new RawConnection("127.0.0.67", node.transport.address());
+    open.add(greeted);
+    greeted.client();
+    greeted.open(REQUESTS);
+    RawConnection last = first;
+    for (int i = 0; i < 1_000; i++) {
+      last = stranger();
+    }
+
+    awaitWarning("refused a connection", "too many from its address", STRANGER);
+    assertThat(first.isClosedWithin(Duration.ofSeconds(9))).isTrue();
+    assertThat(last.isClosedWithin(Duration.ofSeconds(9))).isTrue();
+    assertThat(warnings.of("no hello within 5 s")).hasSize(1);
+    await().until(() -> node.transport.lobby().clients.streams() == 1);
+  }
+
+  @Test
+  void tenThousandSilentStreamsBarTheirAddress() throws IOException {
+    RawConnection flood = stranger();
+    flood.client();
+    for (int i = 0; i < 10_000; i++) {
+      flood.open(REQUESTS);
+    }
+
+    assertThat(flood.isClosedWithin(SOON)).isTrue();
+    assertThat(stranger().isClosedWithin(SOON)).isTrue();
+    awaitWarning("96 streams without a hello", "barred");
+    await().until(() -> node.transport.lobby().clients.streams() == 0);
+  }
+
+  @Test
+  void oneAddressLeavesAQuarterOfTheStreams() throws IOException {
+    RawConnection flood = stranger();
+    for (int i = 0; i < 3_000; i++) {
+      flood.client();
+    }
+
+    awaitWarning("the budget of streams");
+    assertThat(node.transport.lobby().clients.streams()).isEqualTo(1_536);
+  }
+
+  @Test
+  void oneAddressHasAQuarterOfTheConnections() throws IOException {
+    for (int i = 0; i < 256; i++) {
+      RawConnection one = stranger();
+      one.client();
+      one.expect("n1");
+    }
+    RawConnection more = stranger();
+    more.client();
+
+    assertThat(more.isClosedWithin(SOON)).isTrue();
+    assertThat(node.transport.lobby().clients.connections()).isEqualTo(256);
+  }
+
+  @Test
+  void allClientsOfAProcessComeAtOnceAndAreNoFlood() {
+    List<Told> all = Stream.generate(Told::new).limit(1_500).toList();
+
+    all.forEach(told -> clients.connect(node.transport.address(), told));
+
+    await().until(() -> all.stream().allMatch(told -> told.opened));
+  }
+
+  @Test
+  void longMessagesOneAfterTheOtherAreNoFlood() {
+    Told told = new Told();
+    ClientTransport.Connection connection = connect(told);
+    List<ClientRequest> large =
+        List.of(
+            new ClientRequest.Query(1, TestHost.GROUP, 1_000_000, Payload.of(new byte[100_000])));
+
+    for (int i = 0; i < 1_500 && told.closed.isEmpty(); i++) {
+      connection.send(large);
+      while (told.replies.poll() == null && told.closed.isEmpty()) {
+        LockSupport.parkNanos(20_000);
+      } // at full speed: the bucket fills with time
+    }
+
+    assertThat(told.closed).isEmpty();
+  }
+
+  @Test
+  void framesThatCarryNothingEndTheConnection() throws IOException {
+    RawConnection flood = stranger();
+    flood.client();
+    for (int i = 0; i < 5_000; i++) {
+      flood.frame(RawConnection.SETTINGS, 0, 0, new byte[0]);
+    }
+
+    awaitWarning("frames that carry nothing");
+  }
+
+  @Test
+  void streamsThatAreResetAtOnceEndTheConnection() throws IOException {
+    RawConnection flood = stranger();
+    flood.client();
+    for (int i = 0; i < 5_000; i++) {
+      flood.frame(3, 0, flood.open(REQUESTS), new byte[] {0, 0, 0, 8});
+    }
+
+    awaitWarning("frames that carry nothing");
+  }
+
+  /** Of a message of 60 MiB so many frames. */
+  private static void begin(RawConnection on, int stream, int frames) {
+    on.frame(
+        FrameMeter.DATA, 0, stream, ByteBuffer.allocate(5).put((byte) 0).putInt(60 << 20).array());
+    byte[] part = new byte[16_384];
+    for (int i = 0; i < frames; i++) {
+      on.frame(FrameMeter.DATA, 0, stream, part);
+    }
+  }
+
+  @Test
+  void beforeAHelloLittleIsRead() throws IOException {
+    RawConnection flood = stranger();
+    begin(flood, flood.open(REQUESTS), 8);
+
+    awaitWarning("over 64 KiB before a hello");
+  }
+
+  @Test
+  void messagesThatNeverEndAreBoundedInSum() throws Exception {
+    RawConnection flood = stranger();
+    Room room = node.transport.lobby().clients;
+    CompletableFuture<Void> sent =
+        CompletableFuture.runAsync(
+            () -> IntStream.range(0, 400).forEach(i -> begin(flood, flood.client(), 30)));
+
+    await().atMost(Duration.ofSeconds(30)).until(() -> room.received.get() > 65 << 20);
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .failFast(() -> room.received.get() > 67 << 20)
+        .until(() -> room.received.get() == 0);
+    awaitWarning("neither ends a message nor reads");
+    sent.get(20, TimeUnit.SECONDS);
+  }
+
+  /**
+   * They arrive in pieces, side by side: were all that have their share left unread, none would
+   * ever be whole.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 40})
+  void honestMessagesThatTogetherAreOverTheBudgetAllArrive(int connections) {
+    List<GrpcClientTransport> transports =
+        Stream.generate(GrpcClientTransport::plaintext).limit(connections).toList();
+    open.addAll(transports);
+    List<Told> all = Stream.generate(Told::new).limit(40).toList();
+    List<ClientTransport.Connection> streams =
+        IntStream.range(0, all.size())
+            .mapToObj(
+                i -> transports.get(i % connections).connect(node.transport.address(), all.get(i)))
+            .toList();
+    await().until(() -> all.stream().allMatch(told -> told.opened));
+    List<ClientRequest> large =
+        List.of(
+            new ClientRequest.Query(1, TestHost.GROUP, 1_000_000, Payload.of(new byte[4 << 20])));
+    Room room = node.transport.lobby().clients;
+    room.received.addAndGet(64 << 20); // as if others held all but one MiB
+
+    streams.forEach(stream -> stream.send(large));
+
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .failFast(() -> all.stream().anyMatch(told -> !told.closed.isEmpty()))
+        .until(() -> all.stream().noneMatch(told -> told.replies.isEmpty()));
+  }
+
+  @Test
+  void nothingIsInflatedAndGrpcLogsThroughUs() throws IOException {
+    RawConnection flood = stranger();
+    flood.client();
+    int zipped = flood.open(REQUESTS, "grpc-encoding", "gzip");
+    flood.frame(FrameMeter.DATA, 0, zipped, new byte[] {1, 0, 0, 0, 1, 0});
+    flood.expect("gzip");
+    for (int i = 0; i < 100; i++) {
+      flood.frame(FrameMeter.DATA, 0, flood.client(), new byte[] {0, 127, -1, -1, -1});
+    }
+
+    awaitWarning("gRPC", "exceeds maximum size");
+    awaitWarning("too many messages that cannot be read");
+  }
+
+  @Test
+  void watchesOfHealthAreBounded() throws IOException {
+    RawConnection flood = stranger();
+    for (int i = 0; i <= HealthGuard.MOST_WATCHES; i++) {
+      int stream = flood.open("grpc.health.v1.Health/Watch");
+      flood.send(stream, HealthCheckRequest.newBuilder().setService("g" + i).build());
+      flood.frame(FrameMeter.DATA, 1, stream, new byte[0]);
+    }
+
+    awaitWarning("there are 1024 watches");
+  }
+
+  @Test
+  void hellosForGroupsWithoutEndBarTheirAddress() throws IOException {
+    RawConnection flood = stranger();
+    int stream = flood.open(Methods.PEER + "/Control");
+    send(
+        flood,
+        stream,
+        new Packet.NodeHello(
+            Handshake.PROTOCOL, new LocalNode(TestHost.CLUSTER, NodeId.of("n9"), 1, 1 << 20), 1));
+    for (int i = 1; i < 5_000; i++) {
+      send(
+          flood,
+          stream,
+          new Packet.Said(
+              i, new GroupWord.Hello(GroupId.of("g" + i), i, TestHost.directory("n9", 1))));
+    }
+
+    awaitWarning("groups that are not served here", "barred");
+  }
+
+  private static void send(RawConnection on, int stream, Packet packet) {
+    on.send(stream, PeerBatch.newBuilder().addPackets(PacketCodec.encode(packet)).build());
+  }
+
+  @Test
+  void thoseWhoShoutAreNotReadAndOneWhoAsksIs() {
+    node.holdAnswers = true;
+    List<Told> shouters = Stream.generate(Told::new).limit(20).toList();
+    shouters.forEach(told -> connect(told).send(queries(5_000)));
+    await().until(() -> node.transport.lobby().clients.busy.get() == 20);
+    long taken = node.requests.get();
+
+    connect(new Told()).send(queries(1));
+
+    await().until(() -> node.requests.get() == taken + 1);
+    assertThat(taken).as("each has had the share of its time").isLessThan(5_000);
+    node.answerHeld();
+    await().until(() -> shouters.stream().allMatch(told -> told.replies.size() == 5_000));
+    await().until(() -> node.transport.lobby().clients.received.get() == 0);
+  }
+}

@@ -1,0 +1,28 @@
+package io.bowline.raft.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** No time passes here, so nothing comes back into the bucket. */
+class FrameMeterTest {
+  private final FrameMeter meter = new FrameMeter(() -> 0);
+
+  /**
+   * Netty writes a long message to an empty socket in 64 KiB and one byte, and that byte is a
+   * frame.
+   */
+  @Test
+  void aByteBehindWholeFramesIsNoFlood() {
+    assertThat(IntStream.range(0, 100_000))
+        .allMatch(
+            message -> meter.frame(FrameMeter.DATA, 16_384) && meter.frame(FrameMeter.DATA, 1));
+  }
+
+  @Test
+  void singleBytesAloneAre() {
+    assertThat(IntStream.range(0, 1_000).filter(frame -> meter.frame(FrameMeter.DATA, 1)).count())
+        .isEqualTo(256);
+  }
+}
