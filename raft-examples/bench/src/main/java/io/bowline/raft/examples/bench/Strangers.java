@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.HdrHistogram.Histogram;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -27,8 +28,8 @@ import picocli.CommandLine.Option;
 /**
  * The cost of each {@link Attack} on the leader. The servers share one processor; honest clients
  * and the attacker, at nice 19, share the other, where it burns as much between attacks. An attack
- * whose p99 is over the bound is tried again, for the machine has moods of its own; the table has
- * all tries.
+ * whose p99 is over the bound in its first seconds goes on for a minute, and is judged by all of
+ * its writes, the first ones too: code that a JVM meets for the first time is slow once.
  */
 @Command(
     name = "strangers",
@@ -40,6 +41,7 @@ final class Strangers implements Callable<Integer> {
   private static final List<String> SERVERS =
       List.of("-Xms256m", "-Xmx256m", "-XX:NativeMemoryTracking=summary");
   private static final double MOST_TIMES = 2;
+  private static final double LONG_SECONDS = 60;
   private static final int MOST_LINES = 30;
   private static final int MOST_DESCRIPTORS = 256;
   private static final int MOST_MIB = 160;
@@ -48,12 +50,24 @@ final class Strangers implements Callable<Integer> {
 
   /** Of the leader and the honest clients, over some seconds. */
   private record Window(
-      double p99,
+      Histogram latencies,
       double cpu,
       int descriptors,
       double mebibytes,
       long lines,
-      double newClientMillis) {}
+      double newClientMillis) {
+    double p99() {
+      return latencies.getValueAtPercentile(99) / 1e6;
+    }
+
+    /** With the writes and descriptors of an earlier one. */
+    Window with(Window earlier) {
+      Histogram all = latencies.copy();
+      all.add(earlier.latencies);
+      return new Window(
+          all, cpu, Math.max(descriptors, earlier.descriptors), mebibytes, lines, newClientMillis);
+    }
+  }
 
   @Option(names = "--directory", defaultValue = "target/strangers", description = "Data and logs.")
   Path directory = Path.of("target", "strangers");
@@ -116,13 +130,13 @@ final class Strangers implements Callable<Integer> {
         suffer(cluster, honest, attacker, attack);
       }
       if (cluster.authority != null) {
-        Window quiet = watch(cluster, honest);
+        Window quiet = watch(cluster, honest, seconds);
         BenchCluster.certify(cluster.authority, 3);
         row(
             "new certificates for nodes and clients",
             new Report(Map.of()),
             quiet,
-            watch(cluster, honest),
+            watch(cluster, honest, seconds),
             "");
         bounds.hold(
             showsItsFile(cluster, cluster.authority), "the leader shows its new certificate");
@@ -175,23 +189,24 @@ final class Strangers implements Callable<Integer> {
 
   private void suffer(BenchCluster cluster, OpenLoop honest, NodeProcess attacker, Attack attack)
       throws IOException, InterruptedException {
-    String before = "";
-    for (int tries = 1; ; tries++) {
-      Window quiet = watch(cluster, honest);
-      String target = cluster.nodes.addresses().get(cluster.leader()).replace(':', ' ');
-      String unused =
-          attacker.ask(attack + " 127.1.0." + ++addresses + " " + target, PATIENCE).orElseThrow();
-      Window under = watch(cluster, honest);
-      Report did = Report.parse(attacker.ask("rest", PATIENCE).orElseThrow());
-      Wait.seconds(attack.end == Attack.End.LOAD ? 3 : 0); // until what it has left is worked off
-      double times = under.p99() / quiet.p99();
-      if (times <= MOST_TIMES || tries == 3) {
-        row(attack.text, did, quiet, under, before);
-        judge(attack, did, quiet, under);
-        return;
-      }
-      before += String.format(Locale.ROOT, "%.2f, ", times);
+    Window quiet = watch(cluster, honest, seconds);
+    String target = cluster.nodes.addresses().get(cluster.leader()).replace(':', ' ');
+    String unused =
+        attacker.ask(attack + " 127.1.0." + ++addresses + " " + target, PATIENCE).orElseThrow();
+    Window under = watch(cluster, honest, seconds);
+    String first = "";
+    if (under.p99() > MOST_TIMES * quiet.p99()) {
+      first = String.format(Locale.ROOT, "%.2f, in a minute ", under.p99() / quiet.p99());
+      under = watch(cluster, honest, LONG_SECONDS - seconds).with(under);
     }
+    Report did = Report.parse(attacker.ask("rest", PATIENCE).orElseThrow());
+    Wait.seconds(attack.end == Attack.End.LOAD ? 3 : 0); // until what it has left is worked off
+    if (!first.isEmpty()) { // a long attack meets more of the machine's moods than one short quiet
+      Histogram behind = watch(cluster, honest, 2 * seconds).latencies();
+      quiet.latencies().add(behind);
+    }
+    row(attack.text, did, quiet, under, first);
+    judge(attack, did, quiet, under);
   }
 
   private void judge(Attack attack, Report did, Window quiet, Window under) {
@@ -208,7 +223,7 @@ final class Strangers implements Callable<Integer> {
         rows.get(rows.size() - 1));
   }
 
-  private void row(String text, Report did, Window quiet, Window under, String earlierTimes) {
+  private void row(String text, Report did, Window quiet, Window under, String firstTimes) {
     rows.add(
         String.format(
             Locale.ROOT,
@@ -221,14 +236,14 @@ final class Strangers implements Callable<Integer> {
             100 * (under.cpu() - quiet.cpu()),
             quiet.p99(),
             under.p99(),
-            earlierTimes,
+            firstTimes,
             under.p99() / quiet.p99(),
             under.newClientMillis(),
             under.lines() - quiet.lines()));
   }
 
   /** Memory and a new client are looked at behind the seconds that count, for both disturb. */
-  private Window watch(BenchCluster cluster, OpenLoop honest)
+  private static Window watch(BenchCluster cluster, OpenLoop honest, double seconds)
       throws IOException, InterruptedException {
     int leader = cluster.leader();
     long pid = cluster.nodes.process(leader).pid();
@@ -240,13 +255,13 @@ final class Strangers implements Callable<Integer> {
       Wait.seconds(0.25);
       descriptors = Math.max(descriptors, Machine.descriptors(pid));
     }
-    double p99 = honest.takeLatencies().getValueAtPercentile(99) / 1e6;
+    Histogram latencies = honest.takeLatencies();
     cpu = (Machine.cpuSeconds(pid) - cpu) / seconds;
     double newClient = newClientMillis(cluster);
     Report memory = cluster.ask(leader, "memory");
     honest.awaitBacklog();
     return new Window(
-        p99,
+        latencies,
         cpu,
         descriptors,
         (memory.number("live") + memory.number("direct")) / 1048576.0,
