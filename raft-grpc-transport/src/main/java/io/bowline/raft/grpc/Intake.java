@@ -22,7 +22,6 @@ final class Intake {
   private static final int MANY_REFUSALS = 8;
 
   private static final long REFUSED_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-  private static final int OPENINGS_AT_ONCE = 64;
 
   private final Inbound inbound;
   private final Room room;
@@ -34,8 +33,6 @@ final class Intake {
   // Of the connection's thread.
   private List<ClientRequest> waiting = List.of();
   private int messageBytes;
-  private boolean opensSessions;
-  private boolean hasOpeningTime;
 
   // Guarded by this.
   private int open;
@@ -62,16 +59,43 @@ final class Intake {
   /** A message of that length. The connection's thread. */
   void came(ClientCodec.Received message, int bytes) {
     waiting = message.requests();
-    opensSessions = message.opensSessions();
     messageBytes = bytes;
-    goOn();
+    if (message.opensSessions()) {
+      pace((int) waiting.stream().filter(ClientRequest.OpenSession.class::isInstance).count());
+    } else {
+      goOn();
+    }
+  }
+
+  /**
+   * A client of ours opens one session on its stream: who asks for more than may wait is no client.
+   */
+  private void pace(int openings) {
+    long wait = inbound.visit.lobby.origins.openings(inbound.visit.origin(), openings);
+    if (wait == 0) {
+      goOn();
+    } else if (wait == Origins.OPENINGS_AHEAD_NANOS && openings > 1) {
+      inbound.visit.bar("more openings of sessions than are taken in 10 s");
+    } else if (!isEnded()) {
+      keepWaiting();
+      inbound.visit.wire.schedule(
+          wait, wait < Origins.OPENINGS_AHEAD_NANOS ? this::goOn : () -> pace(openings));
+    }
+  }
+
+  private synchronized boolean isEnded() {
+    return ended;
+  }
+
+  private void keepWaiting() {
+    inbound.keeps(messageBytes + (long) REQUEST_BYTES * waiting.size());
   }
 
   private void goOn() {
     while (!waiting.isEmpty()) {
       int count = take(waiting.size());
       if (count == 0) {
-        inbound.keeps(messageBytes + (long) REQUEST_BYTES * waiting.size());
+        keepWaiting();
         return;
       }
       List<ClientRequest> now = count == waiting.size() ? waiting : waiting.subList(0, count);
@@ -90,24 +114,9 @@ final class Intake {
       paused = !ended;
       return 0;
     }
-    if (opensSessions) {
-      count = Math.min(count, OPENINGS_AT_ONCE);
-      if (!mayOpen(count)) {
-        return 0;
-      }
-    }
+
     count(count);
     return count;
-  }
-
-  private boolean mayOpen(int count) {
-    long wait =
-        hasOpeningTime ? 0 : inbound.visit.lobby.origins.openings(inbound.visit.origin(), count);
-    hasOpeningTime = wait > 0 && wait < Origins.OPENINGS_AHEAD_NANOS;
-    if (wait > 0) {
-      inbound.visit.wire.schedule(wait, this::goOn);
-    }
-    return wait == 0;
   }
 
   private int share() {

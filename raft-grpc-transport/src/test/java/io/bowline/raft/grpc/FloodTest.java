@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.ClientConnectionTest.Told;
+import io.bowline.raft.grpc.proto.ClientBatch;
 import io.bowline.raft.grpc.proto.PeerBatch;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
@@ -179,6 +180,26 @@ class FloodTest {
     }
 
     assertThat(told.closed).isEmpty();
+  }
+
+  @Test
+  void moreOpeningsOfSessionsThanMayWaitBarTheirAddress() throws IOException {
+    RawConnection flood = stranger();
+    ClientBatch.Builder batch = ClientBatch.newBuilder();
+    for (int id = 1; id <= 250; id++) {
+      batch
+          .addRequestsBuilder()
+          .setId(id)
+          .setGroup(TestHost.GROUP.value())
+          .setTimeoutNanos(1_000_000)
+          .setOpenSession(true);
+    }
+    for (int i = 0; i < 100; i++) {
+      flood.send(flood.client(), batch.build());
+    }
+
+    awaitWarning("more openings of sessions", "barred");
+    await().until(() -> node.transport.lobby().clients.streams() == 0);
   }
 
   @Test
