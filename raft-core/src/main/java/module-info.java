@@ -18,6 +18,10 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   exports io.bowline.raft.founding to
       io.bowline.raft.testkit;
+  exports io.bowline.raft.host to
+      io.bowline.raft.testkit;
+  exports io.bowline.raft.storage.shared to
+      io.bowline.raft.testkit;
   exports io.bowline.raft.logging to
       io.bowline.raft.grpc,
       io.bowline.raft.testkit;
@@ -34,6 +38,10 @@ module io.bowline.raft {
   opens io.bowline.raft.disk to
       io.bowline.raft.testkit;
   opens io.bowline.raft.founding to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.host to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.storage.shared to
       io.bowline.raft.testkit;
   opens io.bowline.raft.logging to
       io.bowline.raft.testkit;

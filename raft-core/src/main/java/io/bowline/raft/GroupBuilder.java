@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -163,7 +162,7 @@ public final class GroupBuilder<C, R> {
    */
   public RaftNode<C, R> bootstrap(Membership initial) throws RaftException {
     check(initial);
-    host.requireOpen();
+    host.nodes.requireOpen();
     FoundDirectory found = find();
     found.requireEmptyToBootstrap();
     return open("bootstrap", found, bootstrapping(initial), initial, false);
@@ -194,7 +193,7 @@ public final class GroupBuilder<C, R> {
 
   private RaftNode<C, R> resumeWith(@Nullable Membership hints) throws RaftException {
     check(hints == null ? List.of() : InitialList.addressProblems(hints), null);
-    host.requireOpen();
+    host.nodes.requireOpen();
     FoundDirectory found = find();
     found.requireOneToResume();
     return open("resume", found, resuming(), hints, false);
@@ -215,7 +214,7 @@ public final class GroupBuilder<C, R> {
    */
   public RaftNode<C, R> bootstrapOrResume(Membership initial) throws RaftException {
     check(initial);
-    host.requireOpen();
+    host.nodes.requireOpen();
     FoundDirectory found = find();
     Opening opening = found.isEmpty() ? bootstrapping(initial) : resuming();
     return open("bootstrapOrResume", found, opening, initial, true);
@@ -232,27 +231,34 @@ public final class GroupBuilder<C, R> {
    */
   public RaftNode<C, R> join() throws RaftException {
     check(List.of(), null);
-    host.requireOpen();
+    host.nodes.requireOpen();
     FoundDirectory found = find();
     found.requireNoFounderToJoin();
     Membership self = Membership.of(Member.voter(host.node(), host.address()));
     Opening joining =
-        place -> place.join(host.cluster(), group, host.node(), self, random("incarnation"));
+        place ->
+            place.join(
+                host.cluster(), group, host.node(), self, host.environment().random("incarnation"));
     return open("join", found, found.isEmpty() ? joining : resuming(), null, false);
   }
 
   private FoundDirectory find() throws RaftException {
-    String name = String.valueOf(directory == null ? storage : directory);
-    return FoundDirectory.at(place(world()), name, group, host.node());
+    return FoundDirectory.at(place(world()), placeName(), group, host.node());
+  }
+
+  private String placeName() {
+    return String.valueOf(directory == null ? storage : directory);
   }
 
   private Opening bootstrapping(Membership initial) {
     return place ->
-        place.bootstrap(host.cluster(), group, host.node(), initial, random("incarnation"));
+        place.bootstrap(
+            host.cluster(), group, host.node(), initial, host.environment().random("incarnation"));
   }
 
   private Opening resuming() {
-    return place -> place.resume(host.cluster(), group, host.node(), random("epoch"));
+    return place ->
+        place.resume(host.cluster(), group, host.node(), host.environment().random("epoch"));
   }
 
   private void check(Membership initial) {
@@ -293,9 +299,8 @@ public final class GroupBuilder<C, R> {
   }
 
   private StorageProvider place(NodeWorld world) {
-    StorageProvider place = storage;
-    return place != null
-        ? place
+    return storage != null
+        ? storage
         : new SegmentedStorage(
             host.environment().disk(),
             Objects.requireNonNull(directory),
@@ -303,12 +308,7 @@ public final class GroupBuilder<C, R> {
             world.executor(NodeEnvironment.Stage.BACKGROUND));
   }
 
-  private java.util.random.RandomGenerator random(String purpose) {
-    return host.environment().random(purpose);
-  }
-
   /** Bootstraps or resumes a storage. */
-  @FunctionalInterface
   private interface Opening {
     RaftStorage open(StorageProvider place) throws StorageException;
   }
@@ -341,7 +341,7 @@ public final class GroupBuilder<C, R> {
         list.requireSameWhileFounding(opened.identity());
       }
       node = wire(world, opened, given, listensFirst);
-      String refusal = host.add(node);
+      String refusal = host.nodes.add(node);
       if (refusal != null) {
         node = null;
         throw new RaftException(refusal);
@@ -356,7 +356,7 @@ public final class GroupBuilder<C, R> {
       return node;
     } catch (RuntimeException | Error e) { // nothing that was opened is left behind
       if (node != null) {
-        CompletableFuture<?> unused = node.end(Duration.ZERO);
+        var unused = node.end(Duration.ZERO);
       }
       throw e;
     } finally {
@@ -376,7 +376,8 @@ public final class GroupBuilder<C, R> {
     NodeSetup setup =
         new NodeSetup(
             group,
-            NodeLimits.ofCore(config, host.node(), opened.identity().incarnation()),
+            NodeLimits.ofCore(
+                config, opened.identity(), host.commons.restAfterNanos(config, storage)),
             NodeLimits.ofRuntime(config, snapshots),
             opened,
             host.transport(),
@@ -387,10 +388,11 @@ public final class GroupBuilder<C, R> {
             host.tracer(),
             given,
             listensFirst,
-            applicationLevel);
-    String place = String.valueOf(directory == null ? storage : directory);
+            applicationLevel,
+            host.commons.sharing(config, storage));
+
     try {
-      return new RaftNode<>(host, group, config, new NodeRuntime(setup), adapter, place);
+      return new RaftNode<>(host, group, config, new NodeRuntime(setup), adapter, placeName());
     } catch (StorageException e) {
       throw RaftException.of(e);
     }

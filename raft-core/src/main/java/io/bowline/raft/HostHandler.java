@@ -1,10 +1,12 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.WordForm;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.NodeRuntime;
@@ -77,6 +79,11 @@ final class HostHandler implements TransportHandler {
     if (runtime != null && message.from().equals(from.id())) {
       runtime.received(message, from.incarnation());
     }
+  }
+
+  @Override
+  public void told(NodeId from, Payload word) {
+    host.commons.told(from, WordForm.decode(word));
   }
 
   @Override

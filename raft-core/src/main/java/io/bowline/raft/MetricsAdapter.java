@@ -1,7 +1,10 @@
 package io.bowline.raft;
 
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.Foreign;
 import io.bowline.raft.runtime.NodeMetrics;
+import org.jspecify.annotations.Nullable;
 
 /** The runtime's figures, handed to the embedder's sink. */
 record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics {
@@ -33,5 +36,14 @@ record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics {
   @Override
   public void close() {
     sink.close();
+  }
+
+  /** Of one node; none without a sink, or if that throws. */
+  static NodeMetrics of(@Nullable RaftMetrics sink, GroupId group, NodeId node, Foreign foreign) {
+    NodeMetrics[] made = {NodeMetrics.NONE};
+    if (sink != null) {
+      foreign.call("the metrics", () -> made[0] = new MetricsAdapter(sink.node(group, node)));
+    }
+    return made[0];
   }
 }

@@ -1,9 +1,8 @@
 package io.bowline.raft;
 
 import io.bowline.raft.core.CoreConfig;
-import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.RuntimeConfig;
+import io.bowline.raft.storage.Identity;
 
 /** An embedder's {@link RaftConfig} in the nanoseconds and bytes of core and runtime. */
 final class NodeLimits {
@@ -12,10 +11,10 @@ final class NodeLimits {
 
   private NodeLimits() {}
 
-  static CoreConfig ofCore(RaftConfig config, NodeId self, Incarnation incarnation) {
+  static CoreConfig ofCore(RaftConfig config, Identity own, long restAfterNanos) {
     return new CoreConfig(
-        self,
-        incarnation,
+        own.node(),
+        own.incarnation(),
         config.heartbeatInterval().toNanos(),
         config.electionTimeout().toNanos(),
         config.maxInflightBytes(),
@@ -24,7 +23,8 @@ final class NodeLimits {
         config.maxUncommittedBytes(),
         config.maxWaitingReads(),
         config.preVote(),
-        config.checkQuorum());
+        config.checkQuorum(),
+        restAfterNanos);
   }
 
   static RuntimeConfig ofRuntime(RaftConfig config, SnapshotConfig snapshots) {

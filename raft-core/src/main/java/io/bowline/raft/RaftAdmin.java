@@ -65,8 +65,6 @@ public final class RaftAdmin {
     this.progress = progress;
   }
 
-  // ---- how
-
   /**
    * Compare-and-set: a wish runs only if nothing but its own steps has changed the membership since
    * that index. Otherwise it is {@link Done} if it is true already, and else a {@link
@@ -122,7 +120,14 @@ public final class RaftAdmin {
         node, readIndex, force, timeout, bytes, Objects.requireNonNull(hears, "hears"));
   }
 
-  // ---- what
+  /**
+   * For other groups than this node's.
+   *
+   * @return makes and destroys them, by this node's host
+   */
+  public GroupAdmin groups() {
+    return new GroupAdmin(node.host, timeout);
+  }
 
   /**
    * As {@link RaftNode#status}.

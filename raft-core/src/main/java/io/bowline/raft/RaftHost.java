@@ -13,18 +13,15 @@ import io.bowline.raft.runtime.Foreign;
 import io.bowline.raft.runtime.NodeEnvironment;
 import io.bowline.raft.runtime.NodeMetrics;
 import io.bowline.raft.runtime.SimulatorDoor;
+import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.Transport;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,12 +41,9 @@ public final class RaftHost implements AutoCloseable {
   private final @Nullable Tracer tracer;
   private final boolean ownsEnvironment;
   private final int maxMessageBytes;
-  final Map<GroupId, RaftNode<?, ?>> groups = new ConcurrentHashMap<>();
-
-  /** Nodes that are not closed to the end, those among them whose group may be opened again. */
-  private final Set<RaftNode<?, ?>> unclosed = ConcurrentHashMap.newKeySet();
-
-  private volatile boolean closed;
+  final HostGroups nodes;
+  final Map<GroupId, RaftNode<?, ?>> groups;
+  final Commons commons;
 
   private RaftHost(
       ClusterId cluster,
@@ -65,6 +59,9 @@ public final class RaftHost implements AutoCloseable {
     this.metrics = given.metrics;
     this.tracer = given.tracer;
     this.maxMessageBytes = given.maxMessageBytes;
+    this.nodes = new HostGroups(node);
+    this.groups = nodes.open;
+    this.commons = new Commons(this, given.restAfter, given.cacheBytes);
   }
 
   /**
@@ -87,6 +84,21 @@ public final class RaftHost implements AutoCloseable {
    */
   public <C, R> GroupBuilder<C, R> group(GroupId group, StateMachine<C, R> stateMachine) {
     return new GroupBuilder<>(this, group, stateMachine);
+  }
+
+  /**
+   * Opens a directory for many groups, and makes it if there is none; blocks while its log is read.
+   * A host may have several, one on each disk.
+   *
+   * @param path of this host alone
+   * @param options of its log, whose blocks always begin at multiples of 4096
+   * @param factory describes its groups
+   * @return open until this host is closed; none of its groups is yet
+   * @throws RaftException if it is in use, is somebody else's, or is damaged
+   */
+  public HostDirectory directory(Path path, StorageOptions options, GroupFactory factory)
+      throws RaftException {
+    return HostDirectory.open(this, path, options, factory);
   }
 
   /**
@@ -137,46 +149,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   NodeMetrics metricsOf(GroupId group, Foreign foreign) {
-    NodeMetrics[] made = {NodeMetrics.NONE};
-    RaftMetrics given = metrics;
-    if (given != null) {
-      foreign.call("the metrics", () -> made[0] = new MetricsAdapter(given.node(group, node)));
-    }
-    return made[0];
-  }
-
-  /** Serves that node from now on; null, or why not. */
-  @Nullable String add(RaftNode<?, ?> opened) {
-    synchronized (unclosed) {
-      if (closed) {
-        return closedText();
-      }
-      if (groups.putIfAbsent(opened.group(), opened) != null) {
-        return "group '" + opened.group() + "' was opened on this host meanwhile";
-      }
-      unclosed.add(opened);
-      return null;
-    }
-  }
-
-  /** Refuses what would be opened on a host that is closed. */
-  void requireOpen() throws RaftException {
-    if (closed) {
-      throw new RaftException(closedText());
-    }
-  }
-
-  private String closedText() {
-    return "host " + node + " is closed: open another one for this group";
-  }
-
-  /** Its directory is free: the group may be opened again. */
-  void released(RaftNode<?, ?> ended) {
-    groups.remove(ended.group(), ended);
-  }
-
-  void closed(RaftNode<?, ?> ended) {
-    unclosed.remove(ended);
+    return MetricsAdapter.of(metrics, group, node, foreign);
   }
 
   /**
@@ -202,21 +175,8 @@ public final class RaftHost implements AutoCloseable {
     } catch (RuntimeException | Error e) { // not ours: the groups are closed all the same
       LOG.about(node, null).warn(e, "the transport threw: the call is lost");
     }
-    List<RaftNode<?, ?>> nodes;
-    synchronized (unclosed) {
-      closed = true;
-      nodes = new ArrayList<>(unclosed);
-    }
-    List<CompletableFuture<?>> ends = new ArrayList<>();
-    for (RaftNode<?, ?> group : nodes) {
-      ends.add(group.end(patience));
-    }
-    boolean all =
-        RaftNode.await(
-            CompletableFuture.allOf(ends.toArray(new CompletableFuture<?>[0])), patience);
-    if (!all) {
-      nodes.forEach(group -> group.warnUnclosed(patience));
-    }
+    commons.stop();
+    boolean all = nodes.close(patience, commons::closeDirectories);
     try {
       transport.close();
     } finally {
@@ -242,6 +202,9 @@ public final class RaftHost implements AutoCloseable {
     private @Nullable Executor callbackExecutor;
     private @Nullable Disk disk;
     private int maxMessageBytes = 8 << 20;
+    private @Nullable Duration restAfter;
+    private long cacheBytes = 256 << 20;
+    private boolean balances;
 
     private Builder() {}
 
@@ -343,6 +306,40 @@ public final class RaftHost implements AutoCloseable {
       return this;
     }
 
+    /**
+     * When a group stops its heartbeats and timers (docs/operations/many-groups.md). Default: in a
+     * {@link HostDirectory} after an election timeout, elsewhere never.
+     *
+     * @param quiet so long without a call, up to a day; zero for never
+     * @return this
+     */
+    public Builder restAfter(Duration quiet) {
+      restAfter = quiet;
+      return this;
+    }
+
+    /**
+     * Default 256 MiB: for the newest entries of the groups that may rest, lent to those that do
+     * not.
+     *
+     * @param bytes 0 to 16 GiB; a group has at most its {@link RaftConfig#tailCacheBytes}
+     * @return this
+     */
+    public Builder cacheBytes(long bytes) {
+      cacheBytes = bytes;
+      return this;
+    }
+
+    /**
+     * Spreads the leaders of all groups over the hosts that do so too, by count and by load.
+     *
+     * @return this
+     */
+    public Builder balanceLeaders() {
+      balances = true;
+      return this;
+    }
+
     /** Replaces threads, clock, disk and random numbers all at once; the host does not close it. */
     Builder environment(NodeEnvironment world) {
       environment = world;
@@ -363,6 +360,7 @@ public final class RaftHost implements AutoCloseable {
       problems.given("node", node, "give this node an id of its own");
       problems.given("transport", transport, "give it a GrpcTransport");
       problems.within("maxMessageBytes", maxMessageBytes, 64 << 10, 64 << 20);
+      Commons.check(problems, restAfter, cacheBytes, balances ? transport : null);
       problems.unless(
           environment == null || (callbackExecutor == null && disk == null),
           "environment=%s comes with an executor and a disk of its own: set it or them",
@@ -392,6 +390,9 @@ public final class RaftHost implements AutoCloseable {
           world.close();
         }
         throw new RaftException("the transport did not start: " + e.getMessage(), e);
+      }
+      if (balances) {
+        host.commons.balance();
       }
       return host;
     }

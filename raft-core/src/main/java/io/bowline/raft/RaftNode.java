@@ -41,7 +41,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   private static final GuardedLog LOG = GuardedLog.of(RaftNode.class);
   static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
-  private final RaftHost host;
+  final RaftHost host;
   private final GroupId group;
   private final RaftConfig config;
   private final NodeRuntime runtime;
@@ -381,7 +381,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     CompletableFuture<@Nullable Void> closed =
         runtime.close(TimeUnit.NANOSECONDS.convert(patience) / 2);
     return CompletableFuture.allOf(
-        runtime.released().thenRun(() -> host.released(this)),
-        closed.thenRun(() -> host.closed(this)));
+        runtime.released().thenRun(() -> host.nodes.released(this)),
+        closed.thenRun(() -> host.nodes.closed(this)));
   }
 }

@@ -68,6 +68,26 @@ class ArchitectureTest {
           RAFT + ".storage.snapshot");
 
   @ArchTest
+  static final ArchRule theSharedLogUsesSnapshots =
+      mayUse(
+          RAFT + ".storage.shared",
+          RAFT + ".disk",
+          RAFT + ".logging",
+          RAFT + ".model",
+          RAFT + ".storage",
+          RAFT + ".storage.snapshot");
+
+  @ArchTest
+  static final ArchRule theWorkBetweenHostsKnowsNoNode =
+      mayUse(
+          RAFT + ".host",
+          RAFT + ".core",
+          RAFT + ".logging",
+          RAFT + ".model",
+          RAFT + ".runtime",
+          RAFT + ".transport");
+
+  @ArchTest
   static final ArchRule transportUsesModelOnly = mayUse(RAFT + ".transport", RAFT + ".model");
 
   @ArchTest

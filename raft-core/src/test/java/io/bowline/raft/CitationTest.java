@@ -27,7 +27,8 @@ class CitationTest {
   private static final Path ROOT = Path.of("..");
 
   /** Pages whose headings begin with the number of a rule. */
-  private static final List<String> PAGES = List.of("durability", "identity", "protocol");
+  private static final List<String> PAGES =
+      List.of("durability", "host-directory", "identity", "protocol");
 
   private static final String RULE = "(?:D-[a-z]|[A-Z]?[0-9]+)\\b";
   private static final Pattern CITATION =
@@ -45,7 +46,7 @@ class CitationTest {
 
   /** Seeded bugs are numbered in the same way, and the rules' own page needs no citation. */
   private static final String HAS_OTHER_NUMBERS =
-      ".*(seeded-bugs.*|found\\.md|durability\\.md|CitationTest\\.java)";
+      ".*(seeded-bugs.*|found\\.md|durability\\.md|host-directory\\.md|CitationTest\\.java)";
 
   /** Where a line of a comment begins is no place to break a citation. */
   private static final Pattern BREAK = Pattern.compile("\\s*\\n\\s*(?:\\*|//|#)?\\s*");

@@ -17,6 +17,7 @@ import io.bowline.raft.model.NodeId;
  * @param maxWaitingReads reads that wait for a round
  * @param preVote thesis §9.6
  * @param checkQuorum thesis §6.2
+ * @param restAfterNanos a group rests when nothing has happened for so long; 0 for never
  */
 public record CoreConfig(
     NodeId self,
@@ -29,8 +30,14 @@ public record CoreConfig(
     long maxUncommittedBytes,
     int maxWaitingReads,
     boolean preVote,
-    boolean checkQuorum) {
+    boolean checkQuorum,
+    long restAfterNanos) {
   private static final long RARE_NANOS = 1_000_000_000;
+
+  /** Whether this node offers a rest, and agrees to one (protocol 36). */
+  public boolean mayRest() {
+    return restAfterNanos > 0;
+  }
 
   /**
    * Whether a new connection must not wait for the next heartbeat: a middle box that forgot the one

@@ -330,9 +330,9 @@ final class CoreState {
   }
 
   /** Its streams end; said once a heartbeat interval, for many of its messages may wait here. */
-  void reset(Peer peer, String reason) {
+  void reset(Peer peer, String reason, boolean isSilent) {
     if (streams.reset(peer, now, config.heartbeatNanos())) {
-      effects.add(new Effect.Reset(peer, reason));
+      effects.add(new Effect.Reset(peer, reason, isSilent));
     }
   }
 

@@ -107,12 +107,21 @@ public sealed interface Effect {
 
   /**
    * End every stream of that directory: it said what cannot be, or answers no more. Its owner dials
-   * again; the reason is a warning.
+   * again; the reason is a warning. Of one that is silent only those that carry nothing.
    */
-  record Reset(Peer peer, String reason) implements Effect {}
+  record Reset(Peer peer, String reason, boolean isSilent) implements Effect {}
 
   /** The group is not healthy here, and why (durability P4); null: that is over. */
   record Unhealthy(@Nullable String reason) implements Effect {}
+
+  /**
+   * The group rests here with these members, by that round of that leader (protocol 36). {@link
+   * Input.Heard} is owed before each further step, and {@link Input.Stir} if one of them does not.
+   */
+  record Rests(Peer leader, long term, long round, List<Peer> with) implements Effect {}
+
+  /** It rests no longer. */
+  record Stirs() implements Effect {}
 
   /** Step again with {@link Input.Wake} at that time (ns, the clock of {@code now}). */
   record WakeAt(long deadlineNanos) implements Effect {}

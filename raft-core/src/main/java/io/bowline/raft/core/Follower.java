@@ -39,6 +39,8 @@ final class Follower implements Role {
   /** The highest index that the leader has confirmed to a read: it is committed. */
   private long confirmed;
 
+  private boolean rests;
+
   Follower(CoreState state, @Nullable Peer leader) {
     this.state = state;
     this.leader = leader;
@@ -271,6 +273,33 @@ final class Follower implements Role {
         : this;
   }
 
+  // ---- the group rests
+
+  void rest(Message.Rest offer, Peer sender) {
+    rests = Rest.agrees(state, offer, sender);
+  }
+
+  @Override
+  public void heard(Input.Heard heard) {
+    if (rests) {
+      leaderHeardAt = Math.max(leaderHeardAt, heard.atNanos());
+      waitsSince = Math.max(waitsSince, heard.atNanos());
+    }
+  }
+
+  @Override
+  public void stir() {
+    if (rests) {
+      rests = false;
+      state.ask(new Effect.Stirs());
+    }
+  }
+
+  @Override
+  public void end() {
+    stir();
+  }
+
   // ---- nobody speaks
 
   /**
@@ -323,6 +352,9 @@ final class Follower implements Role {
 
   @Override
   public long wakeAtNanos() {
+    if (rests) {
+      return NEVER;
+    }
     return state.members.selfCampaigns() && !ballotWaits ? deadline() : NEVER;
   }
 

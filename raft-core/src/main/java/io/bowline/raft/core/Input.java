@@ -109,6 +109,12 @@ public sealed interface Input {
   record SnapshotReceived(Peer from, long term, int replication, SnapshotMeta meta)
       implements Input {}
 
+  /** While the group rests: at that time that member was known to rest with it (protocol 37). */
+  record Heard(NodeId member, long atNanos) implements Input {}
+
+  /** A member is not known to rest with it any more. */
+  record Stir() implements Input {}
+
   /** The deadline of the last {@link Effect.WakeAt} has passed. */
   record Wake() implements Input {}
 }

@@ -24,6 +24,7 @@ final class Leader implements Role {
   private final Replicator replicator;
   private final ReadQueue reads;
   private final Lease lease;
+  private final Rest rest;
   private final MembershipChanges changes;
 
   private final long electedAt;
@@ -45,6 +46,7 @@ final class Leader implements Role {
     this.replicator = new Replicator(state);
     this.reads = new ReadQueue(state);
     this.lease = new Lease(state);
+    this.rest = new Rest(state, replicator);
     this.transfers = new Transfers(state, replicator, lease);
     this.watches = new Watches(state, replicator);
     this.electedAt = state.now();
@@ -157,6 +159,8 @@ final class Leader implements Role {
       beatAnswered(peer, reply);
     } else if (message instanceof Message.ReadIndex ask && answersReads()) {
       answer(ask, sender);
+    } else if (message instanceof Message.RestReply reply) {
+      rest.agreed(sender, reply);
     } else if (message instanceof Message.ReleaseReply) {
       lease.released(sender);
       transfers.goOn();
@@ -236,7 +240,7 @@ final class Leader implements Role {
   private void beat() {
     round++;
     roundSentAt[(int) (round % ROUNDS_KEPT)] = state.now();
-    nextBeatAt = state.now() + state.config.heartbeatNanos();
+    nextBeatAt = rest.nextBeatAt();
     reads.roundBegins(round);
     replicator.resetSilent();
     replicator.beat(round, lease.roundBegins(round));
@@ -335,21 +339,40 @@ final class Leader implements Role {
 
   @Override
   public long wakeAtNanos() {
+    if (rest.isAgreed()) {
+      return NEVER;
+    }
     return state.config.checkQuorum() ? Math.min(nextBeatAt, quorumDeadline()) : nextBeatAt;
   }
 
   @Override
   public Role wake() {
-    if (mustStepDown()) {
+    if (rest.isAgreed()) {
+      return this;
+    } else if (mustStepDown()) {
       return new Follower(state, null);
     }
-    if (state.now() >= nextBeatAt) {
+    if (state.now() < nextBeatAt) {
+      return this;
+    } else if (rest.offer(round, changes.rests() && reads.isEmpty() && watches.isEmpty())) {
+      nextBeatAt = state.now() + state.config.electionTimeoutNanos() / 4; // so long it waits
+    } else {
       beat();
       replicator.sendToAll();
       goOnChanging();
       timePassed();
     }
     return this;
+  }
+
+  @Override
+  public void stir() {
+    nextBeatAt = rest.end() ? state.now() : nextBeatAt;
+  }
+
+  @Override
+  public void heard(Input.Heard heard) {
+    rest.heard(heard);
   }
 
   /** Thesis §6.2: a leader that cannot lead makes room; and so does one that cannot write. */
@@ -360,6 +383,7 @@ final class Leader implements Role {
 
   @Override
   public void end() {
+    rest.end();
     reads.refuseAll();
     watches.refuseAll();
     changes.end();

@@ -27,7 +27,7 @@ final class MessageGuard {
     if (problem == null) {
       return false;
     }
-    state.reset(sender, problem);
+    state.reset(sender, problem, false);
     return true;
   }
 
@@ -117,6 +117,7 @@ final class MessageGuard {
   static boolean speaksAsLeader(Message message) {
     return message instanceof Message.AppendEntries
         || message instanceof Message.Heartbeat
+        || message instanceof Message.Rest
         || message instanceof Message.SnapshotChunk
         || message instanceof Message.TimeoutNow
         || message instanceof Message.Release

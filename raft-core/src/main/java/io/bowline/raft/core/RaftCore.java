@@ -67,6 +67,9 @@ public final class RaftCore {
       state.promise.afterStart();
       role = new Follower(state, null); // its patience begins now
     }
+    if (state.config.mayRest() && Rest.isEndedBy(input)) {
+      role.stir();
+    }
     if (input instanceof Input.Receive in) {
       if (!state.disk.hasFailed()) {
         receive(in.message(), new Peer(in.message().from(), in.sender()));
@@ -142,6 +145,10 @@ public final class RaftCore {
       requests.watch(in, role);
     } else if (input instanceof Input.LeaderGone in) {
       role.leaderGone(in);
+    } else if (input instanceof Input.Heard in) {
+      role.heard(in);
+    } else if (input instanceof Input.Stir) {
+      role.stir();
     } else if (input instanceof Input.CancelChange) {
       role.cancelChange();
     } else if (input instanceof Input.Met in) {
@@ -212,6 +219,8 @@ public final class RaftCore {
       follow(sender).heartbeat(beat, sender);
     } else if (message instanceof Message.RequestVote ask) {
       answerVote(ask, sender);
+    } else if (message instanceof Message.Rest rest) {
+      follow(sender).rest(rest, sender);
     } else if (message instanceof Message.TimeoutNow) {
       become(follow(sender).timeoutNow());
     } else if (message instanceof Message.Release) {
@@ -314,6 +323,8 @@ public final class RaftCore {
     } else if (message instanceof Message.Heartbeat beat) {
       state.sendWhenBallotDurable(
           sender, new Message.HeartbeatReply(self, term, beat.replication(), beat.round()));
+    } else if (message instanceof Message.Rest rest) {
+      state.sendWhenBallotDurable(sender, new Message.RestReply(self, term, rest.round()));
     } else if (message instanceof Message.RequestVote) {
       state.sendWhenBallotDurable(sender, new Message.VoteReply(self, term, false));
     }

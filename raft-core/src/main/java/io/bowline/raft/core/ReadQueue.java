@@ -68,6 +68,10 @@ final class ReadQueue {
         member, new Message.ReadIndexReply(state.self(), state.term(), question, index));
   }
 
+  boolean isEmpty() {
+    return asked.isEmpty() && unasked.isEmpty();
+  }
+
   /** Whether somebody waits and no round is under way that would serve the next ones, too. */
   boolean wantsRound() {
     return asked.isEmpty() && !unasked.isEmpty();

@@ -87,7 +87,8 @@ final class Replicator {
           && state.now() - peer.answeredOrOpenedAt() >= patience) {
         state.reset(
             peer.peer(),
-            "it is connected and answers no heartbeat for " + patience / 1_000_000 + " ms");
+            "it is connected and answers no heartbeat for " + patience / 1_000_000 + " ms",
+            true);
       }
     }
   }

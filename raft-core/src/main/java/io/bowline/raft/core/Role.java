@@ -56,6 +56,11 @@ sealed interface Role permits Follower, Candidate, Leader {
 
   default void cancelChange() {}
 
+  /** Something has happened: a rest ends, and the next one is put off (protocol 36). */
+  default void stir() {}
+
+  default void heard(Input.Heard heard) {}
+
   default void leaderGone(Input.LeaderGone hint) {}
 
   /** It has told another node that it would vote for it. */

@@ -72,6 +72,10 @@ final class Watches {
     return first;
   }
 
+  boolean isEmpty() {
+    return kinds.isEmpty();
+  }
+
   /** Somebody may have applied more. */
   void look() {
     for (int i = kinds.size() - 1; i >= 0; i--) {

@@ -135,4 +135,14 @@ public sealed interface Message {
 
   /** All that was committed when the question left stands at or below that index. */
   record ReadIndexReply(NodeId from, long term, long question, long index) implements Message {}
+
+  /**
+   * In place of a heartbeat: nothing has happened for a while, and this member has all up to {@code
+   * commit}, where the log ends. If it agrees, no more heartbeats come (protocol 36).
+   */
+  record Rest(NodeId from, long term, int replication, long round, long commit)
+      implements Message {}
+
+  /** An answer to {@link Rest}: it rests. */
+  record RestReply(NodeId from, long term, long round) implements Message {}
 }

@@ -27,6 +27,10 @@ final class MessageCheck {
     } else if (message instanceof Message.HeartbeatReply reply) {
       return ofReplication(
           reply.replication(), reply.round(), reply.applied(), reply.promisedNanos());
+    } else if (message instanceof Message.Rest rest) {
+      return ofReplication(rest.replication(), rest.round(), rest.commit());
+    } else if (message instanceof Message.RestReply reply) {
+      return numbers(reply.round());
     } else if (message instanceof Message.ReadIndex ask) {
       return numbers(ask.question());
     } else if (message instanceof Message.ReadIndexReply reply) {

@@ -102,6 +102,7 @@ final class DiskWriter extends Actor {
     this.metrics = metrics;
     this.listener = listener;
     storage.onRoom(this::room);
+    storage.onFailure(cause -> listener.writeFailed(0, cause));
   }
 
   /** From any thread: durability D-e, a disk that is full is no failed write; it is asked again. */

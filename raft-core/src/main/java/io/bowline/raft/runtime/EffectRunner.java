@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * once (entries cut from memory) comes out of {@link #nextAnswer} before anything else is stepped.
  */
 final class EffectRunner {
+  final Resting resting;
   private final Outbox outbox;
   private final SnapshotTransfer transfer;
   private final DiskWriter writer;
@@ -38,7 +39,9 @@ final class EffectRunner {
       ApplyPipeline apply,
       SharedParts shared,
       Alarm wake,
+      Resting resting,
       LoopListener listener) {
+    this.resting = resting;
     this.outbox = outbox;
     this.transfer = transfer;
     this.writer = writer;
@@ -142,6 +145,10 @@ final class EffectRunner {
       listener.catchingUp(news);
     } else if (effect instanceof Effect.LookFor sought) {
       listener.lookFor(sought.nodes());
+    } else if (effect instanceof Effect.Rests rest) {
+      resting.begin(rest);
+    } else if (effect instanceof Effect.Stirs) {
+      resting.end();
     } else if (effect instanceof Effect.Reset reset) {
       listener.reset(reset);
     } else if (effect instanceof Effect.Unhealthy unhealthy) {
@@ -218,6 +225,7 @@ final class EffectRunner {
   void stop() {
     wake.cancel();
     outbox.stop();
+    resting.stop();
     transfer.stop();
     answers.clear();
   }

@@ -55,6 +55,7 @@ public final class MemberDesk {
   private final Foreign foreign;
   private final Map<Long, Waiting> asked = new LinkedHashMap<>();
   private long lastTicket;
+  private volatile boolean isBusy;
   private volatile @Nullable Refused over;
 
   MemberDesk(NodeLoop loop, NodeWorld world) {
@@ -77,6 +78,11 @@ public final class MemberDesk {
     }
   }
 
+  /** Whether a wish waits here. Any thread. */
+  public boolean isBusy() {
+    return isBusy;
+  }
+
   /** Ends the wish that waits here, if it can still be ended. Any thread. */
   public void cancel() {
     loop.post(new Input.CancelChange());
@@ -91,6 +97,7 @@ public final class MemberDesk {
     long ticket = ++lastTicket;
     long readIndex = request.readIndex().orElseGet(() -> loop.status().membershipIndex());
     asked.put(ticket, new Waiting(readIndex, request.progress(), receiver));
+    isBusy = true;
     Input change =
         new Input.ChangeMembers(
             ticket,
@@ -119,6 +126,7 @@ public final class MemberDesk {
   /** The core has decided. */
   void answered(long ticket, MembershipOutcome outcome) {
     Waiting caller = asked.remove(ticket);
+    isBusy = !asked.isEmpty();
     if (caller != null) {
       caller.receiver.accept(outcome);
     }

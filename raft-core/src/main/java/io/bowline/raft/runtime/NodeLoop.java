@@ -53,6 +53,7 @@ final class NodeLoop extends Actor {
   void begin(RunningCore founded) {
     if (stoppedBecause == null) {
       core = founded;
+      founded.runner().resting.end();
       passTime();
       early.forEach(input -> step(input, Brought.NOTHING));
       early.clear();

@@ -193,9 +193,24 @@ final class NodeReports {
   }
 
   /** Raft stage: what that directory said cannot be, or it answers no more. */
-  void reset(Peer peer, String reason) {
-    log.warn(null, "streams of " + peer.id() + " are ended: " + reason, "peer", peer);
-    foreign.call("the transport", () -> transport.reset(group, peer, reason));
+  void reset(Effect.Reset reset) {
+    Peer peer = reset.peer();
+    foreign.call(
+        "the transport",
+        () -> {
+          boolean ends = !reset.isSilent() || !transport.isAnsweredBy(peer.id());
+          log.warn(
+              null,
+              "streams of "
+                  + peer.id()
+                  + (ends ? " are ended: " : " stay for other groups: ")
+                  + reset.reason(),
+              "peer",
+              peer);
+          if (ends) {
+            transport.reset(group, peer, reset.reason());
+          }
+        });
   }
 
   /** Raft stage: what another node says contradicts what is committed here (durability P4). */

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param listensFirst whether a single member listens for its group before it founds it anew
  *     (identity 10)
  * @param applicationLevel the highest one that the embedder's code knows
+ * @param sharing null for a node that never rests
  */
 public record NodeSetup(
     GroupId group,
@@ -34,7 +35,8 @@ public record NodeSetup(
     @Nullable Tracer tracer,
     @Nullable Membership hints,
     boolean listensFirst,
-    int applicationLevel) {
+    int applicationLevel,
+    @Nullable Sharing sharing) {
 
   /** Of this start: it says what the directory is, and which levels this process has. */
   Founder founder() {

@@ -68,6 +68,7 @@ final class NodeStages {
             apply,
             shared,
             new Alarm(world, loop::task, loop::passTime),
+            new Resting(setup, shared.tail, loop::post),
             listener);
     this.health =
         new HealthWatch(

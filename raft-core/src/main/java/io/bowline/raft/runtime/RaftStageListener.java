@@ -77,7 +77,7 @@ final class RaftStageListener implements LoopListener {
 
   @Override
   public void reset(Effect.Reset reset) {
-    reports.reset(reset.peer(), reset.reason());
+    reports.reset(reset);
   }
 
   @Override

@@ -31,6 +31,7 @@ final class RunningCore {
   }
 
   CoreStatus status() {
+    tellHeard(Long.MIN_VALUE);
     return core.status();
   }
 
@@ -55,6 +56,7 @@ final class RunningCore {
    * @return why the proposals that it brought were refused; null if they were not
    */
   @Nullable Refusal step(Input input, Brought brought, long now) {
+    tellHeard(now);
     if (input instanceof Input.Durable durable) {
       runner.written(durable.write()); // first: what the core sends now may wait for this write
     }
@@ -63,6 +65,13 @@ final class RunningCore {
       run(answer, Brought.NOTHING, now);
     }
     return refusal;
+  }
+
+  /** protocol 37. */
+  private void tellHeard(long now) {
+    if (runner.resting.lasts()) {
+      runner.resting.heard().forEach(heard -> run(heard, Brought.NOTHING, now));
+    }
   }
 
   private @Nullable Refusal run(Input input, Brought brought, long now) {

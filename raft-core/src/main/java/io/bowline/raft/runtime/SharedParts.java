@@ -50,6 +50,9 @@ final class SharedParts {
     this.metrics = new GuardedMetrics(setup.metrics(), foreign);
     this.levels = new Levels(setup.applicationLevel());
     this.tail = new TailCache(config.tailCacheBytes());
+    if (setup.sharing() != null) {
+      tail.borrowsFrom(setup.sharing().caches());
+    }
     this.admission = new Admission(config, world::nanoTime);
     this.mailbox = new Mailbox(config, admission, tail::undurableBytes);
     this.peers = new PeerAddresses(group, self, transport, foreign, initial, setup.hints());

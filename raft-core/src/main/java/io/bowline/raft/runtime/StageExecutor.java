@@ -19,6 +19,9 @@ final class StageExecutor implements Executor {
   private static final GuardedLog LOG = GuardedLog.of(StageExecutor.class);
   private static final int MAX_THREADS = 31;
 
+  /** All threads but the first end after so long without a task. */
+  private static final long SPARE_NANOS = 20_000_000_000L;
+
   private final String name;
   private final int maxThreads;
   private final Consumer<Thread> start;
@@ -172,8 +175,8 @@ final class StageExecutor implements Executor {
             if (closed && end()) {
               return;
             }
-            if (!closed) {
-              LockSupport.park(this);
+            if (!closed && sleepsInVain() && end()) {
+              return;
             }
             sleepers.getAndUpdate(mask -> mask & ~bit);
             continue;
@@ -184,6 +187,16 @@ final class StageExecutor implements Executor {
         }
         run(task);
       }
+    }
+
+    private boolean sleepsInVain() {
+      if (slot == 0) {
+        LockSupport.park(this);
+        return false;
+      }
+      long began = System.nanoTime();
+      LockSupport.parkNanos(this, SPARE_NANOS);
+      return System.nanoTime() - began >= SPARE_NANOS;
     }
 
     private void run(Runnable task) {

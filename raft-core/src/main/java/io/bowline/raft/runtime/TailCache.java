@@ -23,6 +23,7 @@ final class TailCache {
   private final long maxReadBytes;
 
   private Readers readers = new Readers();
+  private @Nullable CacheBudget budget;
 
   /** A ring of batches; {@code size} of them from {@code head} on, without a gap in the indexes. */
   private @Nullable EntryBatch[] ring = new EntryBatch[64];
@@ -45,6 +46,11 @@ final class TailCache {
   TailCache(long maxDurableBytes, long maxReadBytes) {
     this.maxDurableBytes = maxDurableBytes;
     this.maxReadBytes = maxReadBytes;
+  }
+
+  /** From now on it keeps no more than its share. */
+  synchronized void borrowsFrom(CacheBudget host) {
+    budget = host;
   }
 
   /** Appends; what stood at its first index and behind goes (§5.3). */
@@ -123,8 +129,11 @@ final class TailCache {
   }
 
   private void evict() {
-    while (size > 1 && bytes > maxReadBytes && get(0).lastIndex() <= durableIndex) {
-      if (bytes <= maxDurableBytes && isWanted(get(0))) {
+    long share = budget == null ? Long.MAX_VALUE : budget.share();
+    while (size > 1
+        && bytes > Math.min(maxReadBytes, share / 8)
+        && get(0).lastIndex() <= durableIndex) {
+      if (bytes <= Math.min(maxDurableBytes, share) && isWanted(get(0))) {
         return;
       }
       bytes -= get(0).byteLength();

@@ -243,12 +243,12 @@ public record Identity(
     }
 
     /** Of a directory that starts for the first time. */
-    static Starts first(long nonce) {
+    public static Starts first(long nonce) {
       return new Starts(1, List.of(nonce));
     }
 
     /** With one start more. */
-    Starts next(long nonce) {
+    public Starts next(long nonce) {
       List<Long> kept =
           new ArrayList<>(nonces.subList(Math.max(0, nonces.size() + 1 - KEPT), nonces.size()));
       kept.add(nonce);

@@ -13,6 +13,7 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -104,6 +105,12 @@ public interface RaftStorage extends AutoCloseable {
    * first write.
    */
   void onRoom(RoomListener listener);
+
+  /**
+   * Is told, from any thread, when the storage is poisoned by something else than a call of this
+   * group: one that shares its files with other groups (durability D-e). Must only hand over.
+   */
+  default void onFailure(Consumer<IOException> listener) {}
 
   /**
    * Tries again to prepare room: for the log stage to call now and then while there is none, also

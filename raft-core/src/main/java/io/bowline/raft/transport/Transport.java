@@ -3,6 +3,7 @@ package io.bowline.raft.transport;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import java.io.IOException;
 import java.util.List;
@@ -14,6 +15,9 @@ import java.util.Map;
  * and never block, but for {@link #start} and {@link #close}.
  */
 public interface Transport extends AutoCloseable {
+  /** A word of {@link #tell} has at most so many bytes. */
+  int MAX_WORD_BYTES = 500 << 10;
+
   /** Begins to listen and to answer; called once, by the host. */
   void start(LocalNode local, TransportHandler handler) throws IOException;
 
@@ -61,6 +65,31 @@ public interface Transport extends AutoCloseable {
    * says so, before the first of them is closed.
    */
   default void leaving() {}
+
+  /**
+   * Whether that peer has lately answered anything on the connection for votes and heartbeats that
+   * this host has dialled. If so, one group that gets no answer does not {@link #reset} it for all.
+   */
+  default boolean isAnsweredBy(NodeId peer) {
+    return false;
+  }
+
+  /**
+   * Whether it has {@link #tell}. Without it no group rests, and hosts balance and make no groups.
+   */
+  default boolean carriesWords() {
+    return false;
+  }
+
+  /**
+   * Sends a word of the host itself to a peer of any of its groups, on the connection for votes and
+   * heartbeats that this host has dialled; or drops it. It needs no group's handshake.
+   *
+   * @return false if it was dropped
+   */
+  default boolean tell(NodeId to, Payload word) {
+    return false;
+  }
 
   /** Where others reach this host, {@code host:port}; after {@link #start}. */
   String address();

@@ -5,6 +5,7 @@ import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import java.util.List;
@@ -40,6 +41,9 @@ public interface TransportHandler {
 
   /** A message on a link that was admitted, of the directory it was admitted for. */
   void received(GroupId group, Peer from, Message message);
+
+  /** A word of {@link Transport#tell}; one that cannot be read is dropped. */
+  default void told(NodeId from, Payload word) {}
 
   /** A client's requests, a batch; each is answered once, in any order, by any thread. */
   void requests(List<ClientRequest> batch, ReplySink replies);

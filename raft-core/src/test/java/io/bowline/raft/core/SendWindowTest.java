@@ -23,7 +23,8 @@ class SendWindowTest {
           1,
           1,
           true,
-          true);
+          true,
+          0);
 
   /** A heartbeat has no bytes. */
   private record Sent(long at, long bytes, long answeredAt) {}

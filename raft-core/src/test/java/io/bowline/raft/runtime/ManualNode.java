@@ -99,7 +99,8 @@ final class ManualNode {
             64 << 20,
             5_000,
             true,
-            true);
+            true,
+            0);
     NodeWorld own = new NodeWorld(world, Fixture.GROUP, Fixture.NODE);
     this.setup =
         new NodeSetup(
@@ -115,7 +116,8 @@ final class ManualNode {
             null,
             null,
             false,
-            1);
+            1,
+            null);
     this.runtime = new NodeRuntime(setup);
   }
 

@@ -47,6 +47,7 @@ enum ConnectionKind {
         || message instanceof Message.HeartbeatReply
         || message instanceof Message.ReadIndexReply
         || message instanceof Message.ReleaseReply
+        || message instanceof Message.RestReply
         || message instanceof Message.VoteReply
         || message instanceof Message.PreVoteReply;
   }

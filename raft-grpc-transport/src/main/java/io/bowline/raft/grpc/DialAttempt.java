@@ -2,6 +2,7 @@ package io.bowline.raft.grpc;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
 import io.grpc.Attributes;
@@ -13,7 +14,6 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -28,11 +28,14 @@ final class DialAttempt extends PeerStream {
   /** A peer that has not said hello by then is not there. */
   private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  static final long LATELY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
   private final PeerLink link;
   private final String address;
   private final long connection;
   private final ManagedChannel channel;
   private final ClientCall<Outgoing, byte[]> call;
+  private volatile long heardNanos = System.nanoTime() - LATELY_NANOS;
   private boolean dialled;
   private boolean abandoned;
 
@@ -48,6 +51,14 @@ final class DialAttempt extends PeerStream {
   String address() {
     return address;
   }
+
+  boolean isAnswered() {
+    return System.nanoTime() - heardNanos < LATELY_NANOS;
+  }
+
+  /** It only shows that the stream carries both ways. */
+  @Override
+  void told(Payload word) {}
 
   void dial() {
     synchronized (call) {
@@ -75,6 +86,9 @@ final class DialAttempt extends PeerStream {
     return new ClientCall.Listener<>() {
       @Override
       public void onMessage(byte[] bytes) {
+        if (kind == ConnectionKind.CONTROL) {
+          heardNanos = System.nanoTime();
+        }
         receive(bytes);
       }
 
@@ -123,7 +137,7 @@ final class DialAttempt extends PeerStream {
       context.lobby.origins.know(Origins.name(at.getAddress()));
     }
     link.opened(this);
-    openLinks();
+    link.groups().forEach(this::openLink);
     watchCertificate();
   }
 
@@ -140,29 +154,26 @@ final class DialAttempt extends PeerStream {
     }
   }
 
-  /** The groups of the host or of the peer are others now. Any thread. */
-  void refresh() {
+  /** The host or the peer has that group now, or no longer. Any thread. */
+  void refresh(GroupId group) {
     if (peer() == null || isEnded()) {
       return;
     }
-    for (GroupId group : List.copyOf(links.keySet())) {
-      if (!isCarried(group)) {
-        groupClosed(group);
-      }
+    if (isCarried(group)) {
+      context.after(0, () -> inOrder(() -> openLink(group)));
+    } else {
+      groupClosed(group);
     }
-    context.after(0, () -> inOrder(this::openLinks));
   }
 
   private boolean isCarried(GroupId group) {
     return link.groups().contains(group) && context.groups.contains(group);
   }
 
-  /** Begins the handshake of each group that has none yet. */
-  private void openLinks() {
-    for (GroupId group : link.groups()) {
-      if (!isEnded() && isCarried(group) && !links.containsKey(group)) {
-        tellOpened(link(group));
-      }
+  /** Begins the group's handshake, if it has none yet. */
+  private void openLink(GroupId group) {
+    if (!isEnded() && isCarried(group) && !links.containsKey(group)) {
+      tellOpened(link(group));
     }
   }
 
@@ -194,7 +205,7 @@ final class DialAttempt extends PeerStream {
     if (notServed && of.admitted() != null) {
       drop(of);
       tellClosed(of);
-      openLinks();
+      openLink(of.group());
       return;
     }
     tellRefused(of, reason);

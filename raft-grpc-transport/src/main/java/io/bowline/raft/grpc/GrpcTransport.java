@@ -5,6 +5,7 @@ import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.transport.LocalNode;
@@ -115,7 +116,7 @@ public final class GrpcTransport implements Transport {
     PeerContext started = started();
     if (!closed && started.groups.add(group)) {
       listening().health(group, false);
-      dialled().refresh();
+      dialled().refresh(group);
       // Not on the caller's thread: it may hold what the handler needs in order to judge a hello.
       started.after(0, () -> groupOpened(started, group));
     }
@@ -166,6 +167,27 @@ public final class GrpcTransport implements Transport {
   public boolean send(GroupId group, Peer to, Message message) {
     PeerContext started = context;
     return started != null && started.send(group, to, message);
+  }
+
+  @Override
+  public boolean isAnsweredBy(NodeId peer) {
+    return started().groups.size() > 1
+        && dialled().control(peer).map(DialAttempt::isAnswered).orElse(false);
+  }
+
+  @Override
+  public boolean carriesWords() {
+    return true;
+  }
+
+  @Override
+  public boolean tell(NodeId to, Payload word) {
+    PeerLinks known = links;
+    return known != null
+        && known
+            .control(to)
+            .map(stream -> stream.outbox.offer(new Packet.Word(word)))
+            .orElse(false);
   }
 
   @Override

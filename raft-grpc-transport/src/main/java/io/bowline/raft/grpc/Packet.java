@@ -2,6 +2,7 @@ package io.bowline.raft.grpc;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
 import org.jspecify.annotations.Nullable;
@@ -19,4 +20,7 @@ sealed interface Packet {
 
   /** A message of the group to which the sender gave that number. */
   record Raft(int group, Message message) implements Packet {}
+
+  /** A word of the host itself. */
+  record Word(Payload bytes) implements Packet {}
 }

@@ -4,6 +4,7 @@ import static io.bowline.raft.grpc.Bounds.number;
 import static io.bowline.raft.grpc.Bounds.small;
 import static io.bowline.raft.grpc.WireCodec.sender;
 
+import com.google.protobuf.ByteString;
 import io.bowline.raft.grpc.proto.AppendReply;
 import io.bowline.raft.grpc.proto.Heartbeat;
 import io.bowline.raft.grpc.proto.HeartbeatReply;
@@ -17,6 +18,8 @@ import io.bowline.raft.grpc.proto.Refused;
 import io.bowline.raft.grpc.proto.Release;
 import io.bowline.raft.grpc.proto.ReleaseReply;
 import io.bowline.raft.grpc.proto.RequestVote;
+import io.bowline.raft.grpc.proto.Rest;
+import io.bowline.raft.grpc.proto.RestReply;
 import io.bowline.raft.grpc.proto.TimeoutNow;
 import io.bowline.raft.grpc.proto.VoteReply;
 import io.bowline.raft.model.ClusterId;
@@ -24,6 +27,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.TermRun;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
@@ -43,6 +47,8 @@ final class PacketCodec {
       body(out, raft.message());
     } else if (packet instanceof Packet.NodeHello hello) {
       out.setNodeHello(nodeHello(hello));
+    } else if (packet instanceof Packet.Word word) {
+      out.setHostWord(ByteString.copyFrom(word.bytes().view()));
     } else if (packet instanceof Packet.Said said) {
       out.setGroup(said.number());
       WordCodec.encode(out, said.word());
@@ -97,6 +103,14 @@ final class PacketCodec {
     } else if (message instanceof Message.ReadIndexReply reply) {
       out.setReadIndexReply(
           ReadIndexReply.newBuilder().setQuestion(reply.question()).setIndex(reply.index()));
+    } else if (message instanceof Message.Rest rest) {
+      out.setRest(
+          Rest.newBuilder()
+              .setSession(rest.replication())
+              .setRound(rest.round())
+              .setCommit(rest.commit()));
+    } else if (message instanceof Message.RestReply reply) {
+      out.setRestReply(RestReply.newBuilder().setRound(reply.round()));
     } else if (message instanceof Message.Release) {
       out.setRelease(Release.getDefaultInstance());
     } else if (message instanceof Message.ReleaseReply) {
@@ -147,6 +161,7 @@ final class PacketCodec {
         case GROUP_TOO_OLD -> said(in, WordCodec.tooOld(in.getGroupTooOld()));
         case GROUP_REMOVED -> said(in, WordCodec.removed(in.getGroupRemoved()));
         case REFUSED -> refused(in.getRefused());
+        case HOST_WORD -> new Packet.Word(Payload.of(in.getHostWord().toByteArray()));
         case BODY_NOT_SET -> null;
         default -> new Packet.Raft(in.getGroup(), message(in, sender(from)));
       };
@@ -200,6 +215,15 @@ final class PacketCodec {
               term,
               number("question", in.getReadIndexReply().getQuestion()),
               number("index", in.getReadIndexReply().getIndex()));
+      case REST ->
+          new Message.Rest(
+              from,
+              term,
+              small("replication", in.getRest().getSession()),
+              number("round", in.getRest().getRound()),
+              number("commit", in.getRest().getCommit()));
+      case REST_REPLY ->
+          new Message.RestReply(from, term, number("round", in.getRestReply().getRound()));
       case RELEASE -> new Message.Release(from, term);
       case RELEASE_REPLY -> new Message.ReleaseReply(from, term);
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, term);

@@ -2,6 +2,7 @@ package io.bowline.raft.grpc;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
 import io.grpc.Attributes;
@@ -25,6 +26,7 @@ final class PeerEndpoint extends PeerStream {
 
   private final ServerCall<byte[], Outgoing> call;
   private final Inbound inbound;
+  private long noddedNanos = System.nanoTime();
 
   private PeerEndpoint(
       PeerContext context,
@@ -123,6 +125,16 @@ final class PeerEndpoint extends PeerStream {
       }
     } else {
       throw new IOException(word.getClass().getSimpleName() + " by the one who dials");
+    }
+  }
+
+  /** Twice a second an empty word goes back: where all groups rest, nothing else would. */
+  @Override
+  void told(Payload word) {
+    context.handler.told(node().node(), word);
+    if (System.nanoTime() - noddedNanos > DialAttempt.LATELY_NANOS / 4) {
+      noddedNanos = System.nanoTime();
+      outbox.offer(new Packet.Word(Payload.EMPTY));
     }
   }
 

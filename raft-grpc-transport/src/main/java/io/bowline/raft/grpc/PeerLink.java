@@ -4,6 +4,7 @@ import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,7 @@ final class PeerLink {
   private final NodeId peer;
   private final ConnectionKind kind;
   private final Backoff backoff = new Backoff();
-  private volatile Set<GroupId> groups = Set.of();
+  private final Set<GroupId> groups;
   private volatile @Nullable DialAttempt attempt;
 
   /** All that follows is guarded by this. */
@@ -47,8 +48,15 @@ final class PeerLink {
    * Not dialled yet.
    *
    * @param addresses at least one; the first is where the peer should be
+   * @param groups of which the peer is a member; changes, and then {@link #refresh} is called
    */
-  PeerLink(PeerContext context, NodeId peer, List<String> addresses, ConnectionKind kind) {
+  PeerLink(
+      PeerContext context,
+      NodeId peer,
+      List<String> addresses,
+      ConnectionKind kind,
+      Set<GroupId> groups) {
+    this.groups = groups;
     this.context = context;
     this.peer = peer;
     this.addresses = addresses;
@@ -63,18 +71,17 @@ final class PeerLink {
     return groups;
   }
 
-  /** Which groups the peer is a member of. */
-  void groups(Set<GroupId> wanted) {
-    groups = wanted;
-    refresh();
-  }
-
-  /** The groups of the host or of the peer are others now: says hello and takes leave. */
-  void refresh() {
+  /** The host or the peer has that group now, or no longer: says hello or takes leave. */
+  void refresh(GroupId group) {
     DialAttempt current = attempt;
     if (current != null) {
-      current.refresh();
+      current.refresh(group);
     }
+  }
+
+  /** Its stream, if the peer has said hello. */
+  Optional<DialAttempt> open() {
+    return Optional.ofNullable(attempt).filter(current -> current.peer() != null);
   }
 
   /** Other addresses; what stands where the peer is not any more is given up. */

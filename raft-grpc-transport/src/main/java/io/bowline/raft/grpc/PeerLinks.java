@@ -8,22 +8,34 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The connections that this host dials: two to each peer of any group, and a third one from the
  * moment at which a snapshot is to be sent there.
  */
 final class PeerLinks {
-  /** To one peer, where it listens, for those groups. */
-  private record Links(List<String> addresses, Set<GroupId> groups, List<PeerLink> all) {}
+  /** To one peer; the first link is for control. */
+  private static final class Links {
+    final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
+    final List<PeerLink> all = new CopyOnWriteArrayList<>();
+
+    /** How many groups name each list of addresses; guarded by the links. */
+    final Map<List<String>, Integer> named = new LinkedHashMap<>();
+
+    List<String> addresses() {
+      return named.keySet().stream().flatMap(List::stream).distinct().toList();
+    }
+  }
 
   private final PeerContext context;
 
-  /** What was said by {@link #peers}, by the group's name; guarded by this. */
-  private final Map<String, Map<NodeId, List<String>>> members = new TreeMap<>();
+  /** What was said by {@link #peers}, guarded by this. */
+  private final Map<GroupId, Map<NodeId, List<String>>> members = new HashMap<>();
 
   private final Map<NodeId, Links> links = new ConcurrentHashMap<>();
 
@@ -40,13 +52,11 @@ final class PeerLinks {
             dialable.put(peer, usable);
           }
         });
-    members.put(group.value(), dialable);
-    connect();
+    connect(group, members.put(group, dialable), dialable);
   }
 
   synchronized void forget(GroupId group) {
-    members.remove(group.value());
-    connect();
+    connect(group, members.remove(group), Map.of());
   }
 
   /** A membership entry may hold anything; the other members are served all the same. */
@@ -60,78 +70,79 @@ final class PeerLinks {
     }
   }
 
-  /** Brings the links in line with what the groups want. */
-  private void connect() {
-    Map<NodeId, Set<String>> wanted = new HashMap<>();
-    Map<NodeId, Set<GroupId>> groups = new HashMap<>();
-    members.forEach(
-        (group, addresses) ->
-            addresses.forEach(
-                (peer, where) -> {
-                  wanted.computeIfAbsent(peer, p -> new LinkedHashSet<>()).addAll(where);
-                  groups.computeIfAbsent(peer, p -> new LinkedHashSet<>()).add(GroupId.of(group));
-                }));
-    for (NodeId peer : List.copyOf(links.keySet())) {
-      if (!wanted.containsKey(peer)) {
-        drop(peer);
+  /** Brings the links in line with what one group wants now; other groups cost nothing. */
+  private void connect(
+      GroupId group, @Nullable Map<NodeId, List<String>> before, Map<NodeId, List<String>> now) {
+    Set<NodeId> peers = new LinkedHashSet<>(now.keySet());
+    peers.addAll(before == null ? Set.of() : before.keySet());
+    for (NodeId peer : peers) {
+      Links to = links.computeIfAbsent(peer, any -> new Links());
+      List<String> wanted = now.get(peer);
+      if (wanted != null) {
+        to.named.merge(wanted, 1, Integer::sum);
+        to.groups.add(group);
+      } else {
+        to.groups.remove(group);
       }
+      if (before != null && before.containsKey(peer)) {
+        to.named.computeIfPresent(
+            before.get(peer), (addresses, count) -> count == 1 ? null : count - 1);
+      }
+      connect(peer, to, group);
     }
-    wanted.forEach(
-        (peer, where) ->
-            connect(peer, List.copyOf(where), Set.copyOf(groups.getOrDefault(peer, Set.of()))));
   }
 
-  private void connect(NodeId peer, List<String> addresses, Set<GroupId> groups) {
-    Links known = links.get(peer);
-    if (known != null) {
-      links.put(peer, new Links(addresses, groups, known.all()));
-      for (PeerLink link : known.all()) {
-        link.groups(groups);
-        link.addresses(addresses);
+  private void connect(NodeId peer, Links to, GroupId changed) {
+    if (to.groups.isEmpty()) {
+      drop(peer);
+    } else if (to.all.isEmpty()) {
+      dial(peer, to, ConnectionKind.CONTROL);
+      dial(peer, to, ConnectionKind.ENTRIES);
+    } else {
+      for (PeerLink link : to.all) {
+        link.refresh(changed);
+        link.addresses(to.addresses());
       }
-      return;
     }
-    PeerLink control = new PeerLink(context, peer, addresses, ConnectionKind.CONTROL);
-    PeerLink entries = new PeerLink(context, peer, addresses, ConnectionKind.ENTRIES);
-    links.put(peer, new Links(addresses, groups, List.of(control, entries)));
-    dial(control, groups);
-    dial(entries, groups);
   }
 
-  private void dial(PeerLink made, Set<GroupId> groups) {
-    made.groups(groups);
+  private void dial(NodeId peer, Links to, ConnectionKind kind) {
+    PeerLink made = new PeerLink(context, peer, to.addresses(), kind, to.groups);
+    to.all.add(made);
     context.after(0, made::dial); // not here: to make a channel takes its time
   }
 
   /** There is a snapshot for that peer, and no connection for it. */
   synchronized void getsSnapshots(NodeId peer) {
     Links known = links.get(peer);
-    if (known != null && known.all().size() == 2) {
-      PeerLink third = new PeerLink(context, peer, known.addresses(), ConnectionKind.SNAPSHOTS);
-      List<PeerLink> all = new ArrayList<>(known.all());
-      all.add(third);
-      links.put(peer, new Links(known.addresses(), known.groups(), List.copyOf(all)));
-      dial(third, known.groups());
+    if (known != null && known.all.size() == 2) {
+      dial(peer, known, ConnectionKind.SNAPSHOTS);
     }
+  }
+
+  /** The control stream to that peer, if it has said hello. */
+  Optional<DialAttempt> control(NodeId peer) {
+    Links known = links.get(peer);
+    return known == null || known.all.isEmpty() ? Optional.empty() : known.all.get(0).open();
   }
 
   private void drop(NodeId peer) {
     Links gone = links.remove(peer);
     if (gone != null) {
-      gone.all().forEach(PeerLink::close);
+      gone.all.forEach(PeerLink::close);
     }
   }
 
-  /** The host serves other groups now. */
-  void refresh() {
-    links.values().forEach(of -> of.all().forEach(PeerLink::refresh));
+  /** The host serves that group now. */
+  void refresh(GroupId group) {
+    links.values().forEach(of -> of.all.forEach(link -> link.refresh(group)));
   }
 
   /** That peer has dialled this host. */
   void seen(NodeId peer) {
     Links known = links.get(peer);
     if (known != null) {
-      known.all().forEach(PeerLink::nudge);
+      known.all.forEach(PeerLink::nudge);
     }
   }
 

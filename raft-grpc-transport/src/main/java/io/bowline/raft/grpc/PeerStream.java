@@ -3,6 +3,7 @@ package io.bowline.raft.grpc;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
@@ -60,6 +61,9 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
 
   /** The other side said a word about a group. */
   abstract void said(Packet.Said said) throws IOException;
+
+  /** The other side said a word of its host. */
+  abstract void told(Payload word);
 
   /** The other side refused a group, or takes leave of it. */
   abstract void groupRefused(StreamLink link, String reason, boolean notServed);
@@ -126,6 +130,11 @@ abstract class PeerStream implements Outbox.Exit<Packet> {
         throw new IOException("a group's word came before the node's hello");
       }
       said(said);
+    } else if (packet instanceof Packet.Word word) {
+      if (peer == null || kind != ConnectionKind.CONTROL) {
+        throw new IOException("a host's word out of place");
+      }
+      told(word.bytes());
     } else if (packet instanceof Packet.Refused refused) {
       refused(refused);
     }

@@ -51,6 +51,9 @@ final class WireCodec {
       }
       return HEADER_BYTES;
     }
+    if (packet instanceof Packet.Word word) {
+      return HEADER_BYTES + (long) word.bytes().length();
+    }
     if (packet instanceof Packet.Said said) {
       return HELLO_BYTES + recordBytes(said.word());
     }
@@ -155,6 +158,8 @@ final class WireCodec {
           PeerPacket.TIMEOUT_NOW_FIELD_NUMBER,
           PeerPacket.RELEASE_FIELD_NUMBER,
           PeerPacket.RELEASE_REPLY_FIELD_NUMBER,
+          PeerPacket.REST_FIELD_NUMBER,
+          PeerPacket.REST_REPLY_FIELD_NUMBER,
           PeerPacket.READ_INDEX_FIELD_NUMBER,
           PeerPacket.READ_INDEX_REPLY_FIELD_NUMBER ->
           Bounds.MESSAGE_BYTES;

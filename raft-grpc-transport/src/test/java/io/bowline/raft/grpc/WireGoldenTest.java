@@ -105,7 +105,10 @@ class WireGoldenTest {
         raft(new Message.ReleaseReply(N1, 6)),
         raft(new Message.ReadIndex(N1, 6, 77)),
         raft(new Message.ReadIndexReply(N1, 6, 77, 299)),
-        new Packet.Said(2, new GroupWord.Removed(GROUP, 7, new Incarnation(-2, 99), 300)));
+        new Packet.Said(2, new GroupWord.Removed(GROUP, 7, new Incarnation(-2, 99), 300)),
+        raft(new Message.Rest(N1, 6, 2, 77, 299)),
+        raft(new Message.RestReply(N1, 6, 77)),
+        new Packet.Word(Payload.of(new byte[] {1, 2, 3})));
   }
 
   private static DirectoryState directory(Founding founding) {

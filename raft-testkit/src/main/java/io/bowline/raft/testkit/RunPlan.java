@@ -2,6 +2,7 @@ package io.bowline.raft.testkit;
 
 import io.bowline.raft.testkit.cluster.ClusterSettings;
 import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.groups.ManyGroupsRun;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.time.Duration;
 import java.util.Collections;
@@ -62,6 +63,14 @@ public record RunPlan(
   /** All that this seed draws, with all kinds of faults. */
   public static RunPlan of(long seed) {
     return new RunPlan(seed, 0, 0, EnumSet.allOf(FaultArea.class), null, Long.MAX_VALUE, null);
+  }
+
+  /**
+   * Whether a world of many groups follows the run: for one seed in 32, if size and faults are left
+   * to it.
+   */
+  boolean hasManyGroups() {
+    return nodes == 0 && areas.size() == FaultArea.values().length && ManyGroupsRun.isDrawnBy(seed);
   }
 
   /** The same with another seed. */

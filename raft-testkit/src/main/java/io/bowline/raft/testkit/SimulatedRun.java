@@ -17,6 +17,7 @@ import io.bowline.raft.testkit.cluster.NodeMark;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.cluster.Transfers;
 import io.bowline.raft.testkit.faults.Nemesis;
+import io.bowline.raft.testkit.groups.ManyGroupsRun;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.simulation.FaultArea;
@@ -151,6 +152,9 @@ public final class SimulatedRun {
     SimulationFailure failure = null;
     try {
       play();
+      if (served instanceof Ledger && plan.hasManyGroups()) {
+        long unused = new ManyGroupsRun(plan.seed(), null).run(simulation.marks());
+      }
     } catch (SimulationFailure seen) {
       failure = seen;
     }
@@ -363,7 +367,7 @@ public final class SimulatedRun {
     long limit = simulation.now() + bound.nanos();
     while (!condition.getAsBoolean()) {
       if (!simulation.stepBefore(limit)) {
-        throw simulation.failure("LIVENESS", unrest(what, bound));
+        throw simulation.failure("LIVENESS", bound.missed(what, cluster, core()));
       }
     }
   }
@@ -380,19 +384,5 @@ public final class SimulatedRun {
     return node.isUp()
         && node.lastApplied() >= cluster.ghost().lastIndex()
         && cluster.protocol().hasAll(slot);
-  }
-
-  private String unrest(String what, LivenessBound bound) {
-    StringBuilder text = new StringBuilder();
-    text.append("does not ").append(what).append(" within ").append(bound).append(", healed are");
-    for (int slot : core()) {
-      text.append(' ').append(cluster.id(slot));
-    }
-    text.append(": ").append(cluster.history().pending()).append(" calls wait, ");
-    text.append(cluster.history().counted()).append(" were answered, applied");
-    for (SimulatedNode node : cluster.nodes()) {
-      text.append(' ').append(node.isUp() ? String.valueOf(node.lastApplied()) : "down");
-    }
-    return text.append(" of ").append(cluster.ghost().lastIndex()).toString();
   }
 }

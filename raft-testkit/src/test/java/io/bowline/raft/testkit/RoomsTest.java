@@ -27,6 +27,7 @@ class RoomsTest {
           "service",
           "checks",
           "cluster",
+          "groups",
           "faults",
           "",
           "picture",

@@ -12,6 +12,7 @@ import io.bowline.raft.testkit.checks.SnapshotMark;
 import io.bowline.raft.testkit.cluster.NodeMark;
 import io.bowline.raft.testkit.disk.DiskMark;
 import io.bowline.raft.testkit.faults.FaultMark;
+import io.bowline.raft.testkit.groups.GroupMark;
 import io.bowline.raft.testkit.network.LimitMark;
 import io.bowline.raft.testkit.network.NetworkMark;
 import io.bowline.raft.testkit.service.ForeignMark;
@@ -38,7 +39,8 @@ final class DemandedMarks {
               MemberMark.values(),
               ReadMark.values(),
               HandOverMark.values(),
-              FaultMark.values())
+              FaultMark.values(),
+              GroupMark.values())
           .flatMap(Stream::of)
           .toList();
 
@@ -53,7 +55,11 @@ final class DemandedMarks {
     SortedSet<String> names = new TreeSet<>();
     boolean small = plan.nodes() == 1 || plan.nodes() == 2;
     for (Mark mark : ALL) {
-      if (!small && plan.schedule() == null && plan.areas().containsAll(mark.needs())) {
+      boolean isLeftOut = mark instanceof GroupMark && plan.nodes() != 0;
+      if (!small
+          && !isLeftOut
+          && plan.schedule() == null
+          && plan.areas().containsAll(mark.needs())) {
         names.add(mark.text());
       }
     }

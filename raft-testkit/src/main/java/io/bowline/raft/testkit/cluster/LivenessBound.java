@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.model.GroupSettings;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -71,6 +72,23 @@ public record LivenessBound(
         + pauseNanos
         + sessionNanos
         + (bytes / batchBytes + 100) * (roundTripNanos + applyNanos);
+  }
+
+  /**
+   * For the failure: what did not happen within it, and how far the nodes in those slots have come.
+   */
+  public String missed(String what, Cluster cluster, List<Integer> healed) {
+    StringBuilder text = new StringBuilder();
+    text.append("does not ").append(what).append(" within ").append(this).append(", healed are");
+    for (int slot : healed) {
+      text.append(' ').append(cluster.id(slot));
+    }
+    text.append(": ").append(cluster.history().pending()).append(" calls wait, ");
+    text.append(cluster.history().counted()).append(" were answered, applied");
+    for (SimulatedNode node : cluster.nodes()) {
+      text.append(' ').append(node.isUp() ? String.valueOf(node.lastApplied()) : "down");
+    }
+    return text.append(" of ").append(cluster.ghost().lastIndex()).toString();
   }
 
   @Override

@@ -110,7 +110,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   }
 
   /** How many timers have neither fired nor been cancelled. */
-  int timers() {
+  public int timers() {
     return timers;
   }
 

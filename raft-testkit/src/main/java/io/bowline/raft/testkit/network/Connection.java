@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.network;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.testkit.simulation.Event;
 import io.bowline.raft.testkit.simulation.Life;
@@ -114,6 +115,10 @@ final class Connection {
     }
   }
 
+  void tell(Payload word) {
+    out.sendInOrder(new HostWordParcel(this, word));
+  }
+
   /** A word of the handshake on its way. */
   private final class WordParcel extends Pipe.Parcel {
     private final boolean toDialer;
@@ -191,6 +196,7 @@ final class Connection {
     void arrive() {
       SimulatedTransport receiver = toDialer ? dialer : acceptor;
       if (broken || !receiver.serves(group)) {
+        unheard.remove(group); // its sender may be gone for good
         return;
       }
       SimulatedLink link = link(toDialer, group);

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.testkit.simulation.Event;
 import java.util.List;
 import java.util.Objects;
@@ -137,6 +138,13 @@ final class Dialler {
   /** Jittered, as every back-off. */
   private void redial(boolean forEntries) {
     dialAfter(REDIAL_NANOS / 8 + network.random().nextLong(REDIAL_NANOS), forEntries);
+  }
+
+  boolean tell(Payload word) {
+    if (control != null) {
+      control.tell(word);
+    }
+    return control != null;
   }
 
   void open(GroupId group) {

@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.network;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Names;
@@ -190,6 +191,21 @@ final class SimulatedTransport implements Transport {
         }
       }
     }
+  }
+
+  @Override
+  public boolean carriesWords() {
+    return true;
+  }
+
+  @Override
+  public boolean tell(NodeId to, Payload word) {
+    Dialler link = links.get(to);
+    return !isGone() && link != null && link.tell(word);
+  }
+
+  void told(NodeId from, Payload word) {
+    tell(() -> handler().told(from, word));
   }
 
   @Override

@@ -33,7 +33,8 @@ import picocli.CommandLine.Option;
       ManyClients.class,
       TlsSpeed.class,
       Strangers.class,
-      Shouting.class
+      Shouting.class,
+      ManyGroups.class
     },
     description = "Measures a cluster of processes on this machine.")
 final class BenchMain implements Callable<Integer> {

@@ -85,7 +85,8 @@ public class CoreBenchmark {
             64 << 20,
             10_000,
             true,
-            true);
+            true,
+            0);
     return new RaftCore(config, Ballot.NONE, LogShape.EMPTY, members, () -> 0);
   }
 

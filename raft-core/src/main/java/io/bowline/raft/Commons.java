@@ -1,0 +1,172 @@
+package io.bowline.raft;
+
+import io.bowline.raft.host.Balancing;
+import io.bowline.raft.host.Errands;
+import io.bowline.raft.host.HostWord;
+import io.bowline.raft.host.Line;
+import io.bowline.raft.host.RollCall;
+import io.bowline.raft.host.WordForm;
+import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Problems;
+import io.bowline.raft.runtime.CacheBudget;
+import io.bowline.raft.runtime.Sharing;
+import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.shared.SharedLog;
+import io.bowline.raft.transport.Transport;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of a host that belong to all of its groups, and its words with other hosts. Safe from
+ * any thread.
+ */
+final class Commons implements Line {
+  private static final GuardedLog LOG = GuardedLog.of(RaftHost.class);
+  private static final int MOST_PROBLEM = 2_000;
+
+  final Errands errands;
+  final List<HostDirectory> directories = new CopyOnWriteArrayList<>();
+
+  private final RaftHost host;
+  private final RollCall rollCall;
+  private final Sharing sharing;
+  private final @Nullable Duration restAfter;
+  private volatile @Nullable Balancing balancing;
+
+  Commons(RaftHost host, @Nullable Duration restAfter, long cacheBytes) {
+    this.host = host;
+    this.restAfter = restAfter;
+    this.rollCall = new RollCall(host.environment(), this);
+    this.sharing = new Sharing(rollCall, new CacheBudget(cacheBytes));
+    this.errands = new Errands(host.environment(), this);
+  }
+
+  /** {@code balancing} is the transport, if leaders are to be balanced. */
+  static void check(
+      Problems problems,
+      @Nullable Duration restAfter,
+      long cacheBytes,
+      @Nullable Transport balancing) {
+    problems.within("cacheBytes", cacheBytes, 0, 1L << 34);
+    problems.within(
+        "restAfter",
+        restAfter == null ? Duration.ZERO : restAfter,
+        Duration.ZERO,
+        Duration.ofDays(1));
+    problems.unless(
+        balancing == null || balancing.carriesWords(),
+        "balanceLeaders is set, and the transport carries no words: take a GrpcTransport");
+  }
+
+  void balance() {
+    balancing = new Balancing(host.node(), host.environment(), this, new Leaderships(host));
+  }
+
+  /** Of a group in that place; 0 for never. */
+  long restAfterNanos(RaftConfig config, @Nullable StorageProvider place) {
+    if (restAfter == null && !SharedLog.isShared(place)) {
+      return 0;
+    }
+    return !host.transport().carriesWords()
+        ? 0
+        : (restAfter == null ? config.electionTimeout() : restAfter).toNanos();
+  }
+
+  @Nullable Sharing sharing(RaftConfig config, @Nullable StorageProvider place) {
+    return restAfterNanos(config, place) > 0 ? sharing : null;
+  }
+
+  @Override
+  public void tell(NodeId to, HostWord word) {
+    try {
+      if (to.equals(host.node())) {
+        Runnable unused =
+            host.environment().schedule(host.environment().nanoTime(), () -> told(to, word));
+      } else {
+        host.transport().tell(to, WordForm.encode(word));
+      }
+    } catch (RuntimeException e) { // words may be lost
+      LOG.about(host.node(), null).warn(e, "the transport threw: the word is lost");
+    }
+  }
+
+  void told(NodeId from, @Nullable HostWord word) {
+    Balancing balancer = balancing;
+    if (word instanceof HostWord.Roll roll) {
+      rollCall.asked(from, roll);
+    } else if (word instanceof HostWord.RollAnswer answer) {
+      rollCall.answered(from, answer);
+    } else if (word instanceof HostWord.Make make) {
+      run(
+          from,
+          make.errand(),
+          make.group(),
+          directory -> directory.make(make.group(), make.initial()));
+    } else if (word instanceof HostWord.Destroy destroy) {
+      run(
+          from,
+          destroy.errand(),
+          destroy.group(),
+          directory -> directory.destroy(destroy.group(), destroy.founding()));
+    } else if (word instanceof HostWord.Answer answer) {
+      errands.answered(from, answer);
+    } else if (word != null && balancer != null) {
+      balancer.told(from, word);
+    }
+  }
+
+  /** In the directory that has the group, or else the fewest. One that runs is not begun again. */
+  private void run(
+      NodeId from,
+      long errand,
+      GroupId group,
+      Function<HostDirectory, CompletableFuture<String>> work) {
+    if (!from.equals(host.node()) && !host.nodes.hosts().contains(from)) {
+      return;
+    }
+    Optional<HostDirectory> directory =
+        directories.stream()
+            .min(
+                Comparator.comparing(
+                        (HostDirectory one) -> !one.holds(group) && !one.worksOn(group))
+                    .thenComparingInt(one -> one.groups().size()));
+    if (directory.isEmpty()) {
+      tell(
+          from,
+          new HostWord.Answer(
+              errand, "it has no host directory: open one with RaftHost.directory"));
+    } else if (!directory.get().worksOn(group)) {
+      var unused =
+          work.apply(directory.get())
+              .thenAccept(
+                  problem ->
+                      tell(
+                          from,
+                          new HostWord.Answer(
+                              errand,
+                              problem.substring(0, Math.min(problem.length(), MOST_PROBLEM)))));
+    }
+  }
+
+  /** Before the groups are closed. */
+  void stop() {
+    Balancing balancer = balancing;
+    if (balancer != null) {
+      balancer.stop();
+    }
+    errands.stop();
+  }
+
+  /** Behind them. */
+  void closeDirectories() {
+    directories.forEach(HostDirectory::close);
+  }
+}

@@ -1,0 +1,286 @@
+package io.bowline.raft;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.runtime.NodeEnvironment;
+import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.shared.SharedLog;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A directory for many groups of one host, with one lock and one log: all that wait for its disk
+ * share a force, and a force that fails halts all of them. See docs/operations/many-groups.md.
+ *
+ * <p>Safe from any thread; no method blocks. Each future completes once and never exceptionally, on
+ * the callback executor. Its host closes it.
+ */
+public final class HostDirectory {
+  /** A hundred groups a second: those before have elected and rest when the next ones begin. */
+  private static final long PACE_NANOS = 10_000_000L;
+
+  private static final int AT_ONCE = 3;
+
+  /** Opens or ends a group; blocks. */
+  private interface Work {
+    void run() throws RaftException, StorageException;
+  }
+
+  private final RaftHost host;
+  private final SharedLog log;
+  private final GroupFactory factory;
+  private final Set<GroupId> workedOn = ConcurrentHashMap.newKeySet();
+
+  /** Openings that wait for their time: the timers end with the host. */
+  private final Set<CompletableFuture<String>> paced = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean closed;
+
+  private HostDirectory(RaftHost host, SharedLog log, GroupFactory factory) {
+    this.host = host;
+    this.log = log;
+    this.factory = factory;
+  }
+
+  static HostDirectory open(RaftHost host, Path path, StorageOptions options, GroupFactory factory)
+      throws RaftException {
+    host.nodes.requireOpen();
+    NodeEnvironment world = host.environment();
+    SharedLog.World parts =
+        new SharedLog.World(
+            world.disk(),
+            world.executor(Stage.LOG),
+            world.executor(Stage.BACKGROUND),
+            world.random("directory " + path));
+    try {
+      HostDirectory directory =
+          new HostDirectory(
+              host, SharedLog.open(path, host.cluster(), host.node(), options, parts), factory);
+      host.commons.directories.add(directory);
+      return directory;
+    } catch (StorageException e) {
+      throw RaftException.of(e);
+    }
+  }
+
+  /**
+   * The groups that it holds.
+   *
+   * @return open or not, in the order of their ids
+   */
+  public SortedSet<GroupId> groups() {
+    return log.groups();
+  }
+
+  /**
+   * For a group that is opened by hand.
+   *
+   * @param group its id
+   * @return for {@link GroupBuilder#storage}
+   */
+  public StorageProvider place(GroupId group) {
+    return log.place(group);
+  }
+
+  /**
+   * What its log takes on the disk.
+   *
+   * @return at most twice {@link #liveBytes} and three segments, once what is void has been freed
+   */
+  public long logBytes() {
+    return log.bytes();
+  }
+
+  /**
+   * What still counts in its log.
+   *
+   * @return bytes of the entries that no snapshot stands for, and of ballots and foundings
+   */
+  public long liveBytes() {
+    return log.liveBytes();
+  }
+
+  /**
+   * Opens all groups that it holds and that are not open, a hundred a second.
+   *
+   * @param progress hears how many have ended, on a thread of the host
+   * @return the groups that could not be opened; the others run
+   */
+  public CompletableFuture<GroupsOutcome<GroupId>> resumeAll(IntConsumer progress) {
+    Map<GroupId, Work> all = new TreeMap<>();
+    groups().forEach(group -> all.put(group, () -> describe(group).resume()));
+    return paced(all, progress);
+  }
+
+  /**
+   * The same of these, by {@link GroupBuilder#bootstrapOrResume}: for the first start only.
+   *
+   * @param initial the initial members of each
+   * @param progress hears how many have ended, on a thread of the host
+   * @return the groups that could not be opened; the others run
+   */
+  public CompletableFuture<GroupsOutcome<GroupId>> bootstrapOrResumeAll(
+      Map<GroupId, Membership> initial, IntConsumer progress) {
+    Map<GroupId, Work> all = new TreeMap<>();
+    initial.forEach(
+        (group, members) -> all.put(group, () -> describe(group).bootstrapOrResume(members)));
+    return paced(all, progress);
+  }
+
+  private GroupBuilder<?, ?> describe(GroupId group) {
+    return factory.describe(host, group).storage(place(group));
+  }
+
+  private CompletableFuture<GroupsOutcome<GroupId>> paced(
+      Map<GroupId, Work> all, IntConsumer progress) {
+    NodeEnvironment world = host.environment();
+    Map<GroupId, CompletableFuture<String>> ends = new TreeMap<>();
+    List<CompletableFuture<String>> before = new ArrayList<>();
+    AtomicInteger ended = new AtomicInteger();
+    long began = world.nanoTime();
+    all.forEach(
+        (group, work) -> {
+          long due = began + before.size() * PACE_NANOS;
+          CompletableFuture<?> turn =
+              before.size() < AT_ONCE
+                  ? CompletableFuture.completedFuture("")
+                  : before.get(before.size() - AT_ONCE);
+          CompletableFuture<String> end =
+              turn.thenCompose(any -> at(due))
+                  .thenCompose(
+                      any ->
+                          host.groups.containsKey(group)
+                              ? CompletableFuture.completedFuture("")
+                              : run(group, work));
+          before.add(end);
+          ends.put(
+              group,
+              end.whenComplete((problem, never) -> progress.accept(ended.incrementAndGet()))
+                  .exceptionally(thrown -> end.join()));
+        });
+    return GroupsOutcome.of(ends, world.executor(Stage.CALLBACK));
+  }
+
+  private CompletableFuture<String> at(long nanos) {
+    CompletableFuture<String> due = new CompletableFuture<>();
+    paced.add(due);
+    Runnable unused = host.environment().schedule(nanos, () -> due.complete(""));
+    if (closed) {
+      due.complete("");
+    }
+    return due.whenComplete((any, never) -> paced.remove(due));
+  }
+
+  /** Ends with the problem, which is empty if it is done. */
+  private CompletableFuture<String> run(GroupId group, Work work) {
+    workedOn.add(group);
+    CompletableFuture<String> problem = new CompletableFuture<>();
+    host.environment()
+        .executor(Stage.STATE)
+        .execute(
+            () -> {
+              String why = "";
+              try {
+                work.run();
+              } catch (RaftException | StorageException | RuntimeException e) {
+                why = e.getMessage() == null ? e.toString() : e.getMessage();
+              } finally {
+                workedOn.remove(group);
+              }
+              problem.complete(why);
+            });
+    return problem;
+  }
+
+  boolean holds(GroupId group) {
+    return groups().contains(group);
+  }
+
+  boolean worksOn(GroupId group) {
+    return workedOn.contains(group);
+  }
+
+  /**
+   * A founder, or without a list a node that joins; one that was made so before is left as it is.
+   */
+  CompletableFuture<String> make(GroupId group, @Nullable Membership initial) {
+    return run(
+        group,
+        () -> {
+          Identity found = holds(group) ? place(group).owner() : null;
+          if (found != null
+              && (initial == null
+                  ? !found.past().joined()
+                  : found.list().listHash() != initial.listHash())) {
+            throw new RaftException(
+                "it holds another member of group '" + group + "': destroy that first");
+          } else if (found == null && initial == null) {
+            describe(group).join();
+          } else if (found == null) {
+            describe(group).bootstrap(Objects.requireNonNull(initial));
+          } else if (!host.groups.containsKey(group)) {
+            describe(group).resume();
+          }
+        });
+  }
+
+  /** A word that comes late must not meet the group's successor. */
+  CompletableFuture<String> destroy(GroupId group, FoundingId founding) {
+    workedOn.add(group);
+    RaftNode<?, ?> node = host.groups.get(group);
+    String other = otherFounding(group, founding);
+    CompletableFuture<?> closed =
+        node == null || other != null
+            ? CompletableFuture.completedFuture("")
+            : node.end(RaftNode.CLOSE_TIMEOUT);
+    return closed.thenCompose(
+        any ->
+            run(
+                group,
+                () -> {
+                  if (other != null) {
+                    throw new RaftException(other);
+                  }
+                  log.destroy(group);
+                }));
+  }
+
+  private @Nullable String otherFounding(GroupId group, FoundingId meant) {
+    if (!holds(group)) {
+      return host.groups.containsKey(group)
+          ? "its group '" + group + "' is in no host directory"
+          : null;
+    }
+    try {
+      Founding found = place(group).owner().founding();
+      return found.isComplete() && !meant.equals(found.id())
+          ? "its group '" + group + "' is of founding " + found.id() + ", not of " + meant
+          : null;
+    } catch (StorageException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  void close() {
+    log.close();
+    closed = true;
+    paced.forEach(due -> due.complete(""));
+  }
+}

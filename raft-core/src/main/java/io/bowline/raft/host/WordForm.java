@@ -1,0 +1,165 @@
+package io.bowline.raft.host;
+
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The bytes of a {@link HostWord} (docs/design/many-groups.md): its kind, then its components. */
+public final class WordForm {
+  private WordForm() {}
+
+  /** Its bytes. */
+  public static Payload encode(HostWord word) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try {
+      write(new DataOutputStream(bytes), word);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return Payload.of(bytes.toByteArray());
+  }
+
+  private static void write(DataOutputStream out, HostWord word) throws IOException {
+    if (word instanceof HostWord.Roll roll) {
+      begin(out, 1, roll.life(), roll.sentNanos(), roll.number());
+    } else if (word instanceof HostWord.RollAnswer answer) {
+      begin(out, 2, answer.life(), answer.sentNanos());
+      out.writeBoolean(answer.isSame());
+      for (long mark : answer.marks()) {
+        out.writeLong(mark);
+      }
+    } else if (word instanceof HostWord.Leads leads) {
+      begin(out, 3);
+      out.writeBoolean(leads.isToDecider());
+      for (Led led : leads.groups()) {
+        write(out, led);
+      }
+    } else if (word instanceof HostWord.Move move) {
+      begin(out, 4);
+      write(out, move);
+    } else if (word instanceof HostWord.Moved moved) {
+      begin(out, 5);
+      write(out, moved.move());
+      out.writeLong(moved.nextTerm());
+    } else if (word instanceof HostWord.Make make) {
+      begin(out, 6, make.errand());
+      out.writeUTF(make.group().value());
+      out.write(make.initial() == null ? new byte[0] : make.initial().encode());
+    } else if (word instanceof HostWord.Destroy destroy) {
+      begin(out, 7, destroy.errand());
+      out.writeUTF(destroy.group().value());
+      out.writeLong(destroy.founding().high());
+      out.writeLong(destroy.founding().low());
+    } else if (word instanceof HostWord.Answer answer) {
+      begin(out, 8, answer.errand());
+      out.writeUTF(answer.problem());
+    } else {
+      throw new AssertionError("no form for " + word);
+    }
+  }
+
+  private static void begin(DataOutputStream out, int kind, long... numbers) throws IOException {
+    out.writeByte(kind);
+    for (long number : numbers) {
+      out.writeLong(number);
+    }
+  }
+
+  private static void write(DataOutputStream out, HostWord.Move move) throws IOException {
+    out.writeUTF(move.group().value());
+    out.writeLong(move.term());
+    out.writeUTF(move.from().value());
+    out.writeUTF(move.to().value());
+  }
+
+  private static void write(DataOutputStream out, Led led) throws IOException {
+    out.writeUTF(led.group().value());
+    out.writeUTF(led.leader().value());
+    out.writeLong(led.term());
+    out.writeInt(led.load());
+    out.writeByte(led.successors().size());
+    for (NodeId successor : led.successors()) {
+      out.writeUTF(successor.value());
+    }
+  }
+
+  /** Null if it cannot be read, or is of a kind that only a later version knows. */
+  public static @Nullable HostWord decode(Payload word) {
+    byte[] bytes = new byte[word.length()];
+    word.view().get(bytes);
+    try {
+      return read(new DataInputStream(new ByteArrayInputStream(bytes)));
+    } catch (IOException | IllegalArgumentException e) {
+      return null;
+    }
+  }
+
+  private static @Nullable HostWord read(DataInputStream in) throws IOException {
+    return switch (in.readByte()) {
+      case 1 -> new HostWord.Roll(in.readLong(), in.readLong(), in.readLong());
+      case 2 -> new HostWord.RollAnswer(in.readLong(), in.readLong(), in.readBoolean(), marks(in));
+      case 3 -> new HostWord.Leads(in.readBoolean(), groups(in));
+      case 4 -> move(in);
+      case 5 -> new HostWord.Moved(move(in), in.readLong());
+      case 6 ->
+          new HostWord.Make(
+              in.readLong(),
+              GroupId.of(in.readUTF()),
+              in.available() == 0 ? null : Membership.decode(ByteBuffer.wrap(in.readAllBytes())));
+      case 7 ->
+          new HostWord.Destroy(
+              in.readLong(),
+              GroupId.of(in.readUTF()),
+              new FoundingId(in.readLong(), in.readLong()));
+      case 8 -> new HostWord.Answer(in.readLong(), in.readUTF());
+      default -> null;
+    };
+  }
+
+  private static List<Long> marks(DataInputStream in) throws IOException {
+    List<Long> marks = new ArrayList<>();
+    while (in.available() > 0) {
+      marks.add(in.readLong());
+    }
+    return marks;
+  }
+
+  private static HostWord.Move move(DataInputStream in) throws IOException {
+    return new HostWord.Move(
+        GroupId.of(in.readUTF()), in.readLong(), NodeId.of(in.readUTF()), NodeId.of(in.readUTF()));
+  }
+
+  private static List<Led> groups(DataInputStream in) throws IOException {
+    List<Led> groups = new ArrayList<>();
+    while (in.available() > 0) {
+      groups.add(
+          new Led(
+              GroupId.of(in.readUTF()),
+              NodeId.of(in.readUTF()),
+              in.readLong(),
+              in.readInt(),
+              successors(in)));
+    }
+    return groups;
+  }
+
+  private static List<NodeId> successors(DataInputStream in) throws IOException {
+    List<NodeId> successors = new ArrayList<>();
+    for (int left = in.readByte(); left > 0; left--) {
+      successors.add(NodeId.of(in.readUTF()));
+    }
+    return successors;
+  }
+}

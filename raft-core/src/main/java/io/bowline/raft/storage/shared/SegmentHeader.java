@@ -1,0 +1,43 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.Fields;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first page of a segment (host-directory F2).
+ *
+ * @param epoch random: a block of another file is none here
+ * @param firstBlock the segment before counts up to the block before this one, and no further
+ * @param copiedBlock up to this one its blocks are copies that a start has made
+ */
+record SegmentHeader(long directory, long number, long epoch, long firstBlock, long copiedBlock) {
+  private static final long MAGIC = 0x3147455348574f42L; // "BOWHSEG1"
+  private static final int CRC = 48;
+
+  ByteBuffer encode() {
+    ByteBuffer out = Fields.buffer(Block.PAGE);
+    out.putLong(MAGIC)
+        .putLong(directory)
+        .putLong(number)
+        .putLong(epoch)
+        .putLong(firstBlock)
+        .putLong(copiedBlock);
+    return out.putInt(Fields.checksum(out, 0, CRC, new CRC32C())).clear();
+  }
+
+  /** Null if it is not intact. */
+  static @Nullable SegmentHeader read(DiskFile file) throws IOException {
+    ByteBuffer in = Fields.buffer(CRC + 4);
+    if (file.read(in, 0) < in.capacity()
+        || in.getLong(0) != MAGIC
+        || in.getInt(CRC) != Fields.checksum(in, 0, CRC, new CRC32C())) {
+      return null;
+    }
+    return new SegmentHeader(
+        in.getLong(8), in.getLong(16), in.getLong(24), in.getLong(32), in.getLong(40));
+  }
+}

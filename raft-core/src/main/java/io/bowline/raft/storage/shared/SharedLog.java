@@ -1,0 +1,273 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A host directory that is open: one lock, one identity and one log for all of its groups
+ * (docs/design/host-directory.md). Safe from any thread; its methods block in the disk.
+ */
+public final class SharedLog implements AutoCloseable {
+  private static final GuardedLog LOG = GuardedLog.of(SharedLog.class);
+  private static final String SNAPSHOTS = "snapshots";
+
+  /**
+   * The parts of the world that it needs.
+   *
+   * @param writer forces blocks, and tells the groups
+   * @param background frees segments
+   */
+  public record World(Disk disk, Executor writer, Executor background, RandomGenerator random) {}
+
+  final Segments segments;
+  final Contents contents;
+  final GroupCommit commit;
+  final Start start;
+
+  /** Its own: two groups that draw alike would be one. */
+  final RandomGenerator random;
+
+  private final OpenSegment open;
+  private final Cleaner cleaner;
+  private final Closeable lock;
+  private final long segmentBytes;
+
+  /** The groups that are open, or are being opened or destroyed; guarded by itself. */
+  private final Map<GroupId, Optional<SharedStorage>> taken = new TreeMap<>();
+
+  private final AtomicBoolean closed = new AtomicBoolean();
+
+  private SharedLog(Segments segments, Closeable lock, World world, long segmentBytes)
+      throws IOException {
+    this.segments = segments;
+    this.lock = lock;
+    this.segmentBytes = segmentBytes;
+    this.random =
+        () -> {
+          synchronized (world) {
+            return world.random().nextLong();
+          }
+        };
+    this.start = new Start(segments);
+    this.contents = start.read();
+    this.open = start.reopen(segmentBytes, random);
+    this.commit = new GroupCommit(open, world.writer(), new Heard());
+    this.cleaner = new Cleaner(segments, open, contents, commit, world.background(), segmentBytes);
+  }
+
+  /**
+   * Makes it if there is none; else recovers it, and counts the start.
+   *
+   * @throws StorageException if it is in use, is somebody else's, or is damaged
+   */
+  public static SharedLog open(
+      Path directory, ClusterId cluster, NodeId node, StorageOptions options, World world)
+      throws StorageException {
+    Disk disk = world.disk();
+    try {
+      disk.createDirectories(directory.resolve(Segments.LOG));
+      Closeable lock = disk.lock(directory.resolve("LOCK"), "node " + node);
+      try {
+        Segments segments = new Segments(disk, directory, head(directory, cluster, node, world));
+        SharedLog log = new SharedLog(segments, lock, world, options.segmentBytes());
+        log.removeSnapshotsOfTheDestroyed();
+        return log;
+      } catch (IOException e) {
+        lock.close();
+        throw e;
+      }
+    } catch (IOException e) {
+      throw StorageException.of(directory + " cannot be opened", e);
+    }
+  }
+
+  private static Head head(Path directory, ClusterId cluster, NodeId node, World world)
+      throws IOException {
+    long nonce = world.random().nextLong();
+    if (!world.disk().exists(directory.resolve(Head.NAME))) {
+      return new Head(
+          cluster, node, world.random().nextLong(), Identity.Starts.first(nonce), 1, 0, 0);
+    }
+    Head found = Head.read(world.disk(), directory);
+    Identity.requireSame(directory.toString(), "cluster", found.cluster().value(), cluster.value());
+    Identity.requireSame(directory.toString(), "node", found.node().value(), node.value());
+    return found.started(nonce);
+  }
+
+  /** The groups that it holds, open or not. */
+  public SortedSet<GroupId> groups() {
+    return new TreeSet<>(contents.groups().keySet());
+  }
+
+  /** Where that group is kept, or would be. */
+  public StorageProvider place(GroupId group) {
+    return new SharedPlace(this, group);
+  }
+
+  /** Whether that is a {@link #place} of any shared log. */
+  public static boolean isShared(@Nullable StorageProvider place) {
+    return place instanceof SharedPlace;
+  }
+
+  /** Of all segments. */
+  public long bytes() {
+    return open.bytes();
+  }
+
+  /** Of the records that still count. */
+  public long liveBytes() {
+    return contents.liveBytes.get();
+  }
+
+  /**
+   * Ends a group for good: its id can be used anew, and nothing of it comes back. Nothing if there
+   * is none.
+   *
+   * @throws StorageException if it is open, or that is not durable now
+   */
+  public void destroy(GroupId group) throws StorageException {
+    take(group);
+    try {
+      GroupLog log = contents.group(group);
+      if (log != null) {
+        Consumer<Staging> record =
+            block -> {
+              block.add(Kind.DESTROYED, log.owner, new byte[0]);
+              contents.remove(group, log);
+            };
+        commit.await(new Write(log.owner, Kind.HEADER_BYTES, record, true, any -> {}));
+        removeSnapshots(log.owner.toString());
+        cleaner.look();
+      }
+    } finally {
+      release(group);
+    }
+  }
+
+  private void removeSnapshotsOfTheDestroyed() throws IOException {
+    Set<String> living = new TreeSet<>();
+    contents.groups().values().forEach(log -> living.add(log.owner.toString()));
+    for (String name : segments.disk.list(segments.directory.resolve(SNAPSHOTS))) {
+      if (name.matches("[0-9a-f]{32}") && !living.contains(name)) {
+        removeSnapshots(name);
+      }
+    }
+  }
+
+  private void removeSnapshots(String owner) {
+    Path place = segments.directory.resolve(SNAPSHOTS).resolve(owner);
+    try {
+      for (String name : segments.disk.list(place)) {
+        segments.disk.delete(place.resolve(name));
+      }
+      WholeFile.deleteIfThere(segments.disk, place);
+    } catch (IOException e) {
+      LOG.warn(
+          e,
+          "the snapshots of a group that was destroyed go at the next start",
+          "directory",
+          place);
+    }
+  }
+
+  SnapshotFiles snapshots(Incarnation owner) throws IOException {
+    return new SnapshotFiles(
+        segments.disk,
+        segments.directory.resolve(SNAPSHOTS).resolve(owner.toString()),
+        2 * segmentBytes);
+  }
+
+  void take(GroupId group) throws StorageException {
+    synchronized (taken) {
+      if (taken.putIfAbsent(group, Optional.empty()) != null) {
+        throw new StorageException(
+            "group '" + group + "' of " + segments.directory + " is in use: close it first");
+      }
+    }
+  }
+
+  void opened(GroupId group, SharedStorage storage) {
+    synchronized (taken) {
+      taken.put(group, Optional.of(storage));
+    }
+  }
+
+  void release(GroupId group) {
+    synchronized (taken) {
+      taken.remove(group);
+    }
+  }
+
+  private List<SharedStorage> opened() {
+    synchronized (taken) {
+      return taken.values().stream().flatMap(Optional::stream).toList();
+    }
+  }
+
+  /**
+   * Writes down how far the log is durable, and releases the lock; what waits fails. Idempotent.
+   */
+  @Override
+  @SuppressWarnings("try") // what is opened there is only to be closed
+  public void close() {
+    if (closed.getAndSet(true)) {
+      return;
+    }
+    long durable = commit.close();
+    try (lock;
+        open;
+        Closeable files = segments::close) {
+      if (durable > segments.head().durableBlock()) {
+        segments.begins(segments.head().newestSegment(), durable);
+      }
+    } catch (IOException e) { // nothing that was acknowledged depends on it
+      LOG.warn(
+          e,
+          "it was not closed in order: the next start recovers it",
+          "directory",
+          segments.directory);
+    }
+  }
+
+  private final class Heard implements GroupCommit.Listener {
+    @Override
+    public void room(@Nullable IOException lack) {
+      opened().forEach(storage -> storage.room(lack));
+    }
+
+    @Override
+    public void failed(IOException cause) {
+      opened().forEach(storage -> storage.failed(cause));
+    }
+
+    @Override
+    public void written() {
+      cleaner.look();
+    }
+  }
+}

@@ -1,0 +1,334 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.Poison;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.RaftStorage.RoomListener;
+import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** One group of a host directory that is open: all that it writes are records of the shared log. */
+final class SharedStorage implements RaftStorage {
+  private final SharedLog directory;
+  private final GroupCommit commit;
+  private final Values values;
+  private final GroupLog log;
+  private final Incarnation owner;
+  private final Remembered remembered;
+  private final SnapshotFiles snapshots;
+  private final Ballot found;
+  private final LogShape shape;
+
+  /** Of this group alone: it is fenced or closed. */
+  private final Poison poison = new Poison();
+
+  private volatile Identity identity;
+  private volatile RoomListener room = lack -> {};
+  private volatile Consumer<IOException> failure = cause -> {};
+  private volatile long durableTerm;
+  private volatile long lastBlock;
+  private long begins;
+  private boolean closed;
+
+  SharedStorage(SharedLog directory, Identity identity, GroupLog log) throws IOException {
+    this.directory = directory;
+    this.commit = directory.commit;
+    this.values = directory.contents.values;
+    this.log = log;
+    this.owner = log.owner;
+    this.identity = identity;
+    this.remembered = new Remembered(directory.contents, commit, owner);
+    this.snapshots = directory.snapshots(owner);
+    this.found = Forms.ballot(values.get(owner, Kind.BALLOT));
+    this.durableTerm = found.term();
+    settle();
+    this.shape = log.shape();
+    this.begins = shape.before().index();
+  }
+
+  /** What an earlier life of the group in this process has given up may be on its way. */
+  private void settle() throws IOException {
+    snapshots.settle();
+    SnapshotMeta newest = snapshots.newest();
+    if (newest != null && !log.holds(newest.last())) { // durability D-i
+      commit.await(reset(newest, any -> {}));
+    } else if (commit.isWriting(owner)) {
+      commit.await(new Write(owner, 0, block -> {}, true, any -> {}));
+    }
+  }
+
+  @Override
+  public Identity identity() {
+    return identity;
+  }
+
+  @Override
+  public synchronized void saveFounding(Founding next) throws StorageException {
+    replace(identity.movedTo(next));
+  }
+
+  @Override
+  public synchronized void fence(String why) throws StorageException {
+    replace(identity.fencedBecause(why));
+    poison.by(new StorageException("it is fenced: " + identity.fence()));
+  }
+
+  private void replace(Identity next) throws StorageException {
+    requireOpen();
+    commit.await(value(Kind.IDENTITY, Forms.encode(next), any -> {}));
+    identity = next;
+  }
+
+  private void requireOpen() throws StorageException {
+    if (closed) {
+      throw new StorageException("group '" + identity.group() + "' is closed");
+    }
+  }
+
+  /** A promise must never pass for a torn tail, so it waits for its proof. */
+  private Write value(Kind kind, byte[] content, Completion done) {
+    return new Write(
+        owner,
+        Kind.HEADER_BYTES + content.length,
+        block -> values.put(block, owner, kind, content),
+        true,
+        done);
+  }
+
+  @Override
+  public Map<Incarnation, StartPair> remembered() {
+    return remembered.all();
+  }
+
+  @Override
+  public synchronized @Nullable Incarnation remember(
+      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+    requireOpen();
+    return remembered.remember(of, pair, isMember);
+  }
+
+  @Override
+  public Ballot ballot() {
+    return found;
+  }
+
+  @Override
+  public LogShape log() {
+    return shape;
+  }
+
+  @Override
+  public RecoveryReport report() {
+    return directory.start.report(shape.last().index() - shape.before().index(), log.bytes());
+  }
+
+  @Override
+  public void saveBallot(Ballot ballot, Completion done) {
+    identity.requireFounded();
+    write(
+        value(
+            Kind.BALLOT,
+            Forms.encode(ballot),
+            error -> {
+              durableTerm = error == null ? ballot.term() : durableTerm;
+              done.completed(error);
+            }));
+  }
+
+  @Override
+  public void append(List<EntryBatch> given, long commitIndex, Completion done) {
+    identity.requireFounded();
+    List<EntryBatch> batches = new ArrayList<>(given);
+    batches.removeIf(EntryBatch::isEmpty);
+    long bytes = 0;
+    for (EntryBatch batch : batches) {
+      bytes += Kind.HEADER_BYTES + batch.byteLength();
+      if (batch.last().term() > durableTerm && commit.failure() == null) { // durability O2
+        throw new IllegalArgumentException(
+            "the batch " + batch + " comes before its ballot: that is of term " + durableTerm);
+      }
+    }
+    if (commit.failure() == null) {
+      log.requireFit(batches);
+    }
+    write(new Write(owner, Math.toIntExact(bytes), block -> append(block, batches), false, done));
+  }
+
+  /** Batches that follow one another are one record. */
+  private void append(Staging block, List<EntryBatch> batches) {
+    for (int from = 0, to = 1; from < batches.size(); to++) {
+      if (to == batches.size()
+          || batches.get(to).firstIndex() != batches.get(to - 1).lastIndex() + 1) {
+        log.append(block, EntryBatch.join(batches.subList(from, to)));
+        from = to;
+      }
+    }
+    lastBlock = commit.blockBeingBuilt();
+  }
+
+  @Override
+  public void idle(Completion done) {
+    if (commit.isProven(lastBlock) && commit.failure() == null && !poison.isSet()) {
+      done.completed(null);
+    } else {
+      write(Write.proofOf(lastBlock, owner, done));
+    }
+  }
+
+  private void write(Write write) {
+    if (!poison.refuses(write.done)) {
+      commit.write(write);
+    }
+  }
+
+  @Override
+  public void beginBehind(SnapshotMeta snapshot, Completion done) {
+    begins = snapshot.last().index();
+    write(reset(snapshot, done));
+  }
+
+  private Write reset(SnapshotMeta snapshot, Completion done) {
+    byte[] begin = Forms.encode(new Forms.Begin(snapshot.last(), snapshot.replicatedTime()));
+    Consumer<Staging> records =
+        block -> {
+          block.add(Kind.RESET, owner, new byte[0]);
+          values.put(block, owner, Kind.BEGIN, begin);
+          log.reset(snapshot.last(), snapshot.replicatedTime());
+        };
+    return new Write(owner, 2 * Kind.HEADER_BYTES + begin.length, records, true, done);
+  }
+
+  /** Nobody waits for it: the entries stay in the files until a later block is durable. */
+  @Override
+  public void compact(long upTo) {
+    EntryId before = log.compactable(upTo);
+    if (before != null && before.index() > begins && !poison.isSet()) {
+      begins = before.index();
+      byte[] begin = Forms.encode(new Forms.Begin(before, 0));
+      Consumer<Staging> record =
+          block -> {
+            values.put(block, owner, Kind.BEGIN, begin);
+            log.compacted(before.index());
+          };
+      commit.writeLater(
+          new Write(owner, Kind.HEADER_BYTES + begin.length, record, false, any -> {}));
+    }
+  }
+
+  @Override
+  public long beginsBehind() {
+    return begins;
+  }
+
+  @Override
+  public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
+    List<Extent> extents = log.from(firstIndex, maxBytes);
+    while (true) {
+      try {
+        return read(extents, maxBytes);
+      } catch (IOException e) {
+        List<Extent> now = log.from(firstIndex, maxBytes);
+        if (now.equals(extents)) { // else their segment was freed meanwhile
+          throw StorageException.of("entries from " + firstIndex + " on cannot be read", e);
+        }
+        extents = now;
+      }
+    }
+  }
+
+  private EntryBatch read(List<Extent> extents, long maxBytes) throws IOException {
+    List<EntryBatch> parts = new ArrayList<>();
+    try (Reading reading = new Reading(directory.segments)) {
+      for (Extent extent : extents) {
+        commit.awaitWritten(extent.place());
+        parts.add(reading.read(extent));
+      }
+    }
+    EntryBatch all = EntryBatch.join(parts);
+    return all.isEmpty() ? all : all.cut(all.firstIndex(), maxBytes);
+  }
+
+  @Override
+  public void onRoom(RoomListener listener) {
+    room = listener;
+    IOException lack = commit.lack();
+    if (lack != null) {
+      listener.room(lack);
+    }
+  }
+
+  void room(@Nullable IOException lack) {
+    room.room(lack);
+  }
+
+  @Override
+  public void onFailure(Consumer<IOException> listener) {
+    failure = listener;
+  }
+
+  void failed(IOException cause) {
+    failure.accept(cause);
+  }
+
+  @Override
+  public void seekRoom() {
+    commit.seekRoom();
+  }
+
+  @Override
+  public void waitNoLonger() {
+    commit.giveUp(owner);
+  }
+
+  @Override
+  public SnapshotFiles snapshots() {
+    return snapshots;
+  }
+
+  @Override
+  public long logBytes() {
+    return log.bytes();
+  }
+
+  @Override
+  public long bytesFrom(long index) {
+    return log.bytesFrom(index);
+  }
+
+  @Override
+  public long usableBytes() {
+    try {
+      return directory.segments.disk.usableBytes(directory.segments.directory);
+    } catch (IOException unknown) {
+      return Long.MAX_VALUE;
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    if (!closed) {
+      closed = true;
+      poison.by(new StorageException("it is closed"));
+      snapshots.close();
+      commit.forget(owner);
+      directory.release(identity.group());
+    }
+  }
+}

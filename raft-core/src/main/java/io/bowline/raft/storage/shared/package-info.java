@@ -1,0 +1,5 @@
+/** One log for all groups of a host directory (docs/design/host-directory.md). */
+@NullMarked
+package io.bowline.raft.storage.shared;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,192 @@
+package io.bowline.raft.storage.shared;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.directory.Entries;
+import io.bowline.raft.storage.directory.Fixture;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/** Several groups in one log: what they share, and what they do not. */
+class SharedLogTest extends SharedLogUnderTest {
+  private static final Path MEMORY = Path.of("/data/host");
+
+  private Path directory() {
+    return temp.resolve("host");
+  }
+
+  @Test
+  void aGroupAtRestKeepsNoSegmentAndLosesNothing() throws IOException {
+    SharedLog log = open(directory());
+    RaftStorage resting = make(log, A);
+    append(resting, 1, 1, 3, 100);
+    resting.remember(Fixture.OTHER.incarnation(), new StartPair(4, 5), any -> true);
+    RaftStorage busy = make(log, B);
+    for (long index = 1; index <= 400; index++) {
+      append(busy, index, 1, 1, 3_000);
+      busy.compact(index - 10);
+      assertThat(log.bytes()).isLessThanOrEqualTo(2 * log.liveBytes() + 3 * SEGMENT);
+    }
+    assertThat(segments(directory())).hasSizeLessThan(6);
+    assertThat(entries(resting)).containsExactly("1@1:100", "2@1:100", "3@1:100");
+
+    SharedLog again = open(copyOf(directory()));
+    RaftStorage found = resume(again, A);
+    assertThat(entries(found)).isEqualTo(entries(resting));
+    assertThat(found.ballot()).isEqualTo(new Ballot(1, Fixture.OTHER));
+    assertThat(found.remembered()).isEqualTo(resting.remembered());
+    assertThat(entries(resume(again, B))).hasSize(10).endsWith("400@1:3000");
+  }
+
+  @Test
+  void whatWasDestroyedNeverComesBackToItsSuccessor() throws IOException {
+    SharedLog log = open(directory());
+    RaftStorage first = make(log, A);
+    append(first, 1, 1, 5, 100);
+    assertThatThrownBy(() -> log.destroy(A)).hasMessageContaining("close it first");
+    first.close();
+    log.destroy(A);
+    assertThat(open(copyOf(directory())).groups()).isEmpty();
+    append(make(log, A), 1, 1, 2, 7);
+
+    RaftStorage found = resume(open(copyOf(directory())), A);
+    assertThat(found.identity().incarnation()).isNotEqualTo(first.identity().incarnation());
+    assertThat(entries(found)).containsExactly("1@1:7", "2@1:7");
+  }
+
+  @Test
+  void writesThatWaitShareABlockAndItsForce() throws IOException {
+    List<Runnable> forcing = new ArrayList<>();
+    AtomicBoolean holds = new AtomicBoolean();
+    SharedLog log =
+        open(
+            new ForwardingDisk(new CrashDisk()) {
+              @Override
+              protected DiskFile wrap(DiskFile file) {
+                return new ForwardingDiskFile(file) {
+                  @Override
+                  public void force(Completion done) {
+                    forcing.add(() -> file.force(done));
+                    if (!holds.get()) {
+                      forcing.remove(0).run();
+                    }
+                  }
+                };
+              }
+            },
+            MEMORY);
+    List<RaftStorage> groups = new ArrayList<>();
+    for (int number = 0; number < 20; number++) {
+      groups.add(make(log, GroupId.of("g" + number)));
+    }
+    holds.set(true);
+    AtomicInteger told = new AtomicInteger();
+    groups.forEach(
+        group ->
+            group.append(
+                List.of(Entries.batch(1, 1, 1, 10)), 0, failure -> told.incrementAndGet()));
+
+    forcing.remove(0).run();
+    assertThat(told).hasValue(1);
+    forcing.remove(0).run();
+    assertThat(told).hasValue(20);
+    assertThat(forcing).isEmpty();
+  }
+
+  @Test
+  void theStartOfAnotherHostDirectoryIsOneWriteForAllGroups() throws IOException {
+    CrashDisk disk = new CrashDisk();
+    SharedLog log = open(disk, MEMORY);
+    RaftStorage a = make(log, A);
+    RaftStorage b = make(log, B);
+    a.remember(new Incarnation(9, 1), new StartPair(1, 1), any -> true);
+    b.remember(new Incarnation(9, 3), new StartPair(1, 1), any -> true);
+    a.remember(new Incarnation(9, 1), new StartPair(2, 7), any -> true);
+    int before = disk.operations();
+
+    b.remember(new Incarnation(9, 3), new StartPair(2, 7), any -> true);
+
+    assertThat(disk.operations()).isEqualTo(before);
+    assertThat(b.remembered()).isEqualTo(Map.of(new Incarnation(9, 3), new StartPair(2, 7)));
+  }
+
+  /** Entries that were copied forward stand behind later ones, and behind overwrites. */
+  @Test
+  void randomLivesOfThreeGroupsEqualTheirModel() throws IOException {
+    SharedLog log = open(directory());
+    List<Model> models = new ArrayList<>();
+    for (String name : List.of("a", "b", "c")) {
+      models.add(new Model(GroupId.of(name), make(log, GroupId.of(name))));
+    }
+    Path place = directory();
+    for (int step = 1; step <= 1_000; step++) {
+      models.get(random.nextInt(10) == 0 ? 0 : 1 + random.nextInt(2)).step();
+      if (step % 50 == 0) {
+        place = copyOf(place);
+        log.close();
+        log = open(place);
+        for (Model model : models) {
+          model.storage = resume(log, model.group);
+          assertThat(entries(model.storage))
+              .as("%s at step %d", model.group, step)
+              .isEqualTo(model.entries);
+          assertThat(model.storage.log().last().term()).isEqualTo(model.lastTerm);
+          assertThat(model.storage.ballot().term()).isEqualTo(model.term);
+        }
+      }
+    }
+  }
+
+  private final class Model {
+    final GroupId group;
+    final List<String> entries = new ArrayList<>();
+    RaftStorage storage;
+    long before;
+    long term = 1;
+    long lastTerm;
+
+    Model(GroupId group, RaftStorage storage) {
+      this.group = group;
+      this.storage = storage;
+    }
+
+    void step() {
+      int what = random.nextInt(10);
+      if (what == 0 && entries.size() > 1) {
+        List<String> gone = entries.subList(0, random.nextInt(entries.size()));
+        before += gone.size();
+        gone.clear();
+        storage.compact(before);
+        return;
+      } else if (what == 1 && !entries.isEmpty()) {
+        entries.subList(random.nextInt(entries.size()), entries.size()).clear();
+        term++;
+        done(completion -> storage.saveBallot(new Ballot(term, null), completion));
+      }
+      EntryBatch batch =
+          Entries.batch(
+              before + entries.size() + 1, term, 1 + random.nextInt(4), random.nextInt(1, 900));
+      done(completion -> storage.append(List.of(batch), 0, completion));
+      entries.addAll(Entries.texts(batch));
+      lastTerm = term;
+    }
+  }
+}

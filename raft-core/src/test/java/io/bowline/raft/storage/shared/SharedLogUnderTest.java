@@ -1,0 +1,104 @@
+package io.bowline.raft.storage.shared;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.directory.Entries;
+import io.bowline.raft.storage.directory.Fixture;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A host directory on a real disk, with small segments and no threads. */
+abstract class SharedLogUnderTest {
+  static final long SEGMENT = 64 << 10;
+  static final GroupId A = GroupId.of("a");
+  static final GroupId B = GroupId.of("b");
+
+  @TempDir Path temp;
+  final SplittableRandom random = new SplittableRandom(1);
+  private final List<SharedLog> opened = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    opened.forEach(SharedLog::close);
+  }
+
+  SharedLog open(Path directory) throws StorageException {
+    return open(new FileDisk(), directory);
+  }
+
+  SharedLog open(Disk disk, Path directory) throws StorageException {
+    SharedLog log =
+        SharedLog.open(
+            directory,
+            Fixture.CLUSTER,
+            Fixture.NODE,
+            Fixture.SMALL,
+            new SharedLog.World(disk, Runnable::run, Runnable::run, random));
+    opened.add(log);
+    return log;
+  }
+
+  /** Founded, and in term 1. */
+  RaftStorage make(SharedLog log, GroupId group) throws StorageException {
+    RaftStorage storage =
+        Fixture.founded(
+            log.place(group)
+                .bootstrap(Fixture.CLUSTER, group, Fixture.NODE, Fixture.INITIAL, random));
+    done(completion -> storage.saveBallot(new Ballot(1, Fixture.OTHER), completion));
+    return storage;
+  }
+
+  RaftStorage resume(SharedLog log, GroupId group) throws StorageException {
+    return log.place(group).resume(Fixture.CLUSTER, group, Fixture.NODE, random);
+  }
+
+  static void append(RaftStorage storage, long first, long term, int count, int bytes) {
+    done(
+        completion ->
+            storage.append(List.of(Entries.batch(first, term, count, bytes)), 0, completion));
+  }
+
+  static void done(Consumer<Completion> write) {
+    CompletableFuture<@Nullable IOException> ended = new CompletableFuture<>();
+    write.accept(ended::complete);
+    assertThat(ended).isCompletedWithValue(null);
+  }
+
+  static List<String> entries(RaftStorage storage) throws StorageException {
+    return Entries.texts(storage.read(storage.beginsBehind() + 1, Long.MAX_VALUE));
+  }
+
+  /** As a process that is killed now would leave it. */
+  Path copyOf(Path directory) throws IOException {
+    Path copy = Files.createTempDirectory(temp, "copy");
+    Files.createDirectory(copy.resolve("log"));
+    Files.copy(directory.resolve("identity"), copy.resolve("identity"));
+    for (Path segment : segments(directory)) {
+      Files.copy(segment, copy.resolve(directory.relativize(segment)));
+    }
+    return copy;
+  }
+
+  static List<Path> segments(Path directory) throws IOException {
+    try (Stream<Path> all = Files.list(directory.resolve("log"))) {
+      return all.sorted().toList();
+    }
+  }
+}

@@ -1,0 +1,158 @@
+package io.bowline.raft.examples.bench;
+
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Outcome;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+
+/** Three server processes with many groups, and a client for each group. */
+final class GroupsCluster implements AutoCloseable {
+  static final int SIZE = 3;
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  final LocalCluster nodes;
+  final int groups;
+  private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
+  private final Map<Integer, RaftClient<byte[], Long>> clients = new TreeMap<>();
+
+  /** On fresh directories; nothing is started yet. */
+  GroupsCluster(Path directory, int groups, boolean isShared, boolean isBalanced)
+      throws IOException {
+    LocalCluster.wipe(directory);
+    this.groups = groups;
+    this.nodes =
+        new LocalCluster(
+            directory,
+            SIZE,
+            (cluster, number) -> {
+              List<String> arguments =
+                  new ArrayList<>(
+                      List.of(
+                          "" + number,
+                          cluster.data(number).toString(),
+                          "" + groups,
+                          isShared ? "shared" : "own",
+                          isBalanced ? "balanced" : "left"));
+              arguments.addAll(cluster.addresses());
+              return LocalCluster.java(List.of("-Xmx1g"), GroupsNode.class.getName(), arguments);
+            });
+  }
+
+  /** All at once; the seconds until each group serves on each of them. */
+  double start() throws IOException {
+    nodes.startAll();
+    return await("all groups serve", () -> sum("serving") == (long) SIZE * groups);
+  }
+
+  /** The seconds until that holds. */
+  double await(String what, BooleanSupplier holds) throws IOException {
+    long began = System.nanoTime();
+    while (!holds.getAsBoolean()) {
+      if (System.nanoTime() - began > 3 * PATIENCE.toNanos()) {
+        throw new IOException("waited in vain until " + what + ": see " + nodes.log(0));
+      }
+      Wait.seconds(0.1);
+    }
+    return (System.nanoTime() - began) / 1e9;
+  }
+
+  /** Nothing of one that is down. */
+  Report ask(int number, String question) {
+    return Report.parse(
+        nodes.process(number).isAlive()
+            ? nodes.process(number).ask(question, PATIENCE).orElse("")
+            : "");
+  }
+
+  /** All at the same time. */
+  List<Report> askAll(String question) {
+    List<CompletableFuture<Report>> all =
+        IntStream.range(0, SIZE)
+            .mapToObj(
+                number ->
+                    CompletableFuture.supplyAsync(
+                        () -> ask(number, question), task -> new Thread(task).start()))
+            .toList();
+    return all.stream().map(CompletableFuture::join).toList();
+  }
+
+  long sum(String figure) {
+    return askAll("status").stream().mapToLong(report -> report.number(figure)).sum();
+  }
+
+  /** Whether those that run lead all groups, and none two more than another. */
+  boolean isEven() {
+    LongSummaryStatistics led =
+        askAll("status").stream()
+            .filter(report -> !report.values().isEmpty())
+            .mapToLong(report -> report.number("leading"))
+            .summaryStatistics();
+    return led.getSum() == groups && led.getMax() - led.getMin() <= 1;
+  }
+
+  RaftClient<byte[], Long> client(int group) {
+    return clients.computeIfAbsent(
+        group,
+        any ->
+            RaftClient.builder()
+                .group(GroupsNode.group(group))
+                .commands(Tally.OPAQUE)
+                .replies(Codec.int64())
+                .addresses(nodes.addresses())
+                .transport(transport)
+                .timeout(Duration.ofSeconds(30))
+                .open());
+  }
+
+  /** One write to each group; how many have failed. */
+  long writeToAll() {
+    return IntStream.range(0, groups)
+        .mapToObj(group -> client(group).submit(new byte[32]))
+        .toList()
+        .stream()
+        .filter(call -> !(call.join() instanceof Outcome.Committed))
+        .count();
+  }
+
+  /** Writes a second of the first so many groups, with so many outstanding in all. */
+  double rate(int busy, int payloadBytes, int outstanding, double seconds) throws IOException {
+    List<ClosedLoop> loops =
+        IntStream.range(0, busy)
+            .mapToObj(group -> new ClosedLoop(client(group), Cell.Op.WRITE, payloadBytes))
+            .toList();
+    loops.forEach(loop -> loop.start(outstanding / busy));
+    Wait.seconds(seconds / 4);
+    long before = loops.stream().mapToLong(loop -> loop.committed.sum()).sum();
+    long began = System.nanoTime();
+    Wait.seconds(seconds);
+    double rate =
+        (loops.stream().mapToLong(loop -> loop.committed.sum()).sum() - before)
+            * 1e9
+            / (System.nanoTime() - began);
+    loops.forEach(loop -> loop.drain(0));
+    if (!loops.stream().allMatch(loop -> loop.drain(60))) {
+      throw new IOException("calls hang: see " + nodes.log(0));
+    }
+    return rate;
+  }
+
+  @Override
+  public void close() {
+    clients.values().forEach(RaftClient::close);
+    transport.close();
+    nodes.close();
+  }
+}

@@ -1,0 +1,127 @@
+package io.bowline.raft.examples.bench;
+
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftListener;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.examples.lab.ParentLink;
+import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.StorageOptions;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+
+/**
+ * A server process with many groups: {@code NUMBER DIRECTORY GROUPS shared|own balanced|left
+ * ADDRESS...}. With {@code own} each group has a directory, and a force, of its own.
+ */
+final class GroupsNode {
+  private static final long SNAPSHOT_EVERY_BYTES = 16 << 20;
+
+  private final RaftHost host;
+  private final SerialDisk disk;
+  private final Set<GroupId> serving = ConcurrentHashMap.newKeySet();
+  private final AtomicLong elections = new AtomicLong();
+
+  private GroupsNode(RaftHost host, SerialDisk disk) {
+    this.host = host;
+    this.disk = disk;
+  }
+
+  static GroupId group(int number) {
+    return GroupId.of("g" + number);
+  }
+
+  public static void main(String[] args) throws Exception {
+    List<String> addresses = List.of(args).subList(5, args.length);
+    Member[] members =
+        IntStream.range(0, addresses.size())
+            .mapToObj(i -> Member.voter(NodeId.of("n" + (i + 1)), addresses.get(i)))
+            .toArray(Member[]::new);
+    Member self = members[Integer.parseInt(args[0])];
+    SerialDisk disk = new SerialDisk(new FileDisk());
+    RaftHost.Builder builder =
+        RaftHost.builder()
+            .cluster(ClusterId.of("bench"))
+            .node(self.id())
+            .transport(GrpcTransport.builder().plaintext().listen(self.address()).build())
+            .disk(disk);
+    try (RaftHost host = (args[4].equals("balanced") ? builder.balanceLeaders() : builder).open()) {
+      GroupsNode node = new GroupsNode(host, disk);
+      Map<GroupId, Membership> groups = new TreeMap<>();
+      IntStream.range(0, Integer.parseInt(args[2]))
+          .forEach(number -> groups.put(group(number), Membership.of(members)));
+      node.open(Path.of(args[1]), groups, args[3].equals("shared"));
+      ParentLink.serve(node::answer);
+    }
+  }
+
+  private void open(Path data, Map<GroupId, Membership> groups, boolean isShared)
+      throws RaftException {
+    if (isShared) {
+      var unused =
+          host.directory(data, StorageOptions.defaults(), (on, group) -> describe(group))
+              .bootstrapOrResumeAll(groups, count -> {})
+              .thenAccept(outcome -> System.err.println("opened all but " + outcome.problems()));
+      return;
+    }
+    for (Map.Entry<GroupId, Membership> group : groups.entrySet()) {
+      describe(group.getKey())
+          .directory(data.resolve(group.getKey().value()))
+          .bootstrapOrResume(group.getValue());
+    }
+  }
+
+  private GroupBuilder<byte[], Long> describe(GroupId group) {
+    return host.group(group, new Tally())
+        .commands(Tally.OPAQUE)
+        .replies(Codec.int64())
+        .snapshots(SnapshotConfig.defaults().withEveryLogBytes(SNAPSHOT_EVERY_BYTES))
+        .listener(
+            new RaftListener() {
+              @Override
+              public void healthChanged(boolean serves) {
+                boolean unused = serves ? serving.add(group) : serving.remove(group);
+              }
+
+              @Override
+              public void leadershipGained(long term) {
+                elections.incrementAndGet();
+              }
+            });
+  }
+
+  private String answer(String question) {
+    switch (question) {
+      case "slow", "fast" -> disk.slow(question.equals("slow"));
+      case "heap" -> {
+        return "heap=" + Garbage.liveHeapBytes();
+      }
+      case "close" -> {
+        return "closed=" + (host.close(Duration.ofSeconds(30)) ? 1 : 0);
+      }
+      default -> {}
+    }
+    return "serving="
+        + serving.size()
+        + " leading="
+        + host.groups().values().stream().filter(RaftNode::isLeader).count()
+        + " elections="
+        + elections;
+  }
+}

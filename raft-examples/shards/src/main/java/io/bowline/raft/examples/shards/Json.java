@@ -1,0 +1,31 @@
+package io.bowline.raft.examples.shards;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.Gson;
+import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.model.Codec;
+import java.io.IOException;
+import java.io.InputStream;
+
+/** Commands, replies and snapshots as JSON: easy to read, and not the fastest. */
+final class Json {
+  static final Gson GSON = new Gson();
+
+  private Json() {}
+
+  /** The constructors of the records throw for what no replica could apply: it is not proposed. */
+  static <T> Codec<T> codec(Class<T> type) {
+    return Codec.of(
+        value -> GSON.toJson(value).getBytes(UTF_8),
+        bytes -> GSON.fromJson(UTF_8.decode(bytes).toString(), type));
+  }
+
+  static <T> T read(InputStream in, Class<T> type) throws IOException {
+    return GSON.fromJson(new String(in.readAllBytes(), UTF_8), type);
+  }
+
+  static StateSnapshot snapshot(Object unchanging) {
+    return out -> out.write(GSON.toJson(unchanging).getBytes(UTF_8));
+  }
+}

@@ -1,0 +1,150 @@
+package io.bowline.raft.examples.shards;
+
+import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.GroupsOutcome;
+import io.bowline.raft.grpc.GrpcAdmin;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.grpc.proto.Wish;
+import io.bowline.raft.grpc.proto.WishStep;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Adds hosts, and makes, moves and destroys shards; from any host. Each call may be made again. */
+final class Operator implements AutoCloseable {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final long PAUSE_MILLIS = 50;
+
+  private final Shards shards;
+  private final GroupAdmin groups;
+  private final GrpcAdmin remote = GrpcAdmin.plaintext();
+
+  Operator(Shards shards, GroupAdmin groups) {
+    this.shards = shards;
+    this.groups = groups;
+  }
+
+  /** By each founder, at each start. */
+  void announce(String id, String address) throws IOException, InterruptedException {
+    shards.change(Atlas.Kind.HOST, id, List.of(address), 0, 0);
+  }
+
+  /** It runs, and joins the map: as a learner of that it shares a group with every host. */
+  void addHost(String id, String address) throws IOException, InterruptedException {
+    change(
+        Atlas.GROUP.value(),
+        List.copyOf(shards.look().hosts().values()),
+        WishStep.newBuilder().setKind(WishStep.Kind.ADD_LEARNER).setId(id).setAddress(address));
+    announce(id, address);
+  }
+
+  /** It has no slot yet. */
+  void makeShard(String id, List<String> on) throws IOException, InterruptedException {
+    ShardMap map = shards.look();
+    Member[] members =
+        on.stream()
+            .map(host -> Member.voter(NodeId.of(host), address(map, host)))
+            .toArray(Member[]::new);
+    require(groups.create(GroupId.of(id), Membership.of(members)).join());
+    shards.change(Atlas.Kind.SHARD, id, on, 0, 0);
+  }
+
+  /** The new replica has all before it counts, and the old one goes when it counts no more. */
+  void moveReplica(String shard, String from, String to) throws IOException, InterruptedException {
+    ShardMap map = shards.look();
+    FoundingId founding = founding(map, shard);
+    require(groups.join(GroupId.of(shard), NodeId.of(to)).join());
+    change(
+        shard,
+        map.addressesOf(shard),
+        WishStep.newBuilder()
+            .setKind(WishStep.Kind.REPLACE)
+            .setOld(from)
+            .setId(to)
+            .setAddress(address(map, to)));
+    List<String> hosts =
+        map.shards().getOrDefault(shard, List.of()).stream()
+            .map(host -> host.equals(from) ? to : host)
+            .toList();
+    shards.change(Atlas.Kind.SHARD, shard, hosts, 0, 0);
+    require(groups.destroy(GroupId.of(shard), founding, List.of(NodeId.of(from))).join());
+  }
+
+  /** It leaves the map first, so that no slot can move there. */
+  void destroyShard(String id) throws IOException, InterruptedException {
+    ShardMap map = shards.look();
+    FoundingId founding = founding(map, id);
+    if (shards.change(Atlas.Kind.SHARD, id, List.of(), 0, 0).shards().containsKey(id)) {
+      throw new IllegalArgumentException("shard '" + id + "' has slots: move them first");
+    }
+    require(
+        groups
+            .destroy(
+                GroupId.of(id),
+                founding,
+                map.shards().getOrDefault(id, List.of()).stream().map(NodeId::of).toList())
+            .join());
+  }
+
+  private FoundingId founding(ShardMap map, String shard) throws IOException, InterruptedException {
+    if (!map.shards().containsKey(shard)) {
+      throw new IllegalArgumentException(
+          "there is no shard '" + shard + "', only " + map.shards().keySet());
+    }
+    return shards.founding(shard);
+  }
+
+  private static String address(ShardMap map, String host) {
+    String address = map.hosts().get(host);
+    if (address == null) {
+      throw new IllegalArgumentException("there is no host '" + host + "': add it first");
+    }
+    return address;
+  }
+
+  private static void require(GroupsOutcome<NodeId> outcome) throws IOException {
+    if (!outcome.isDone()) {
+      throw new IOException("not done on " + outcome.problems());
+    }
+  }
+
+  /** Of one host after the other, until the one that leads has done it. */
+  private void change(String group, List<String> addresses, WishStep.Builder step)
+      throws IOException, InterruptedException {
+    AdminRequest request =
+        AdminRequest.newBuilder()
+            .setGroup(group)
+            .setWithinMillis(PATIENCE.toMillis())
+            .setChange(Wish.newBuilder().addSteps(step))
+            .build();
+    List<String> all = Stream.concat(addresses.stream(), Stream.of(step.getAddress())).toList();
+    String last = "";
+    long end = System.nanoTime() + PATIENCE.toNanos();
+    for (int turn = 0; System.nanoTime() - end < 0; turn++) {
+      try {
+        AdminOutcome outcome =
+            remote.ask(all.get(turn % all.size()), request, PATIENCE, progress -> {}).getOutcome();
+        if (outcome.getKind() == AdminOutcome.Kind.DONE) {
+          return;
+        }
+        last = outcome.getReason().equals("NOT_LEADER") ? last : outcome.getMessage();
+      } catch (IOException down) {
+        last = String.valueOf(down.getMessage());
+      }
+      Thread.sleep(PAUSE_MILLIS);
+    }
+    throw new IOException("the members of '" + group + "' were not changed: " + last);
+  }
+
+  @Override
+  public void close() {
+    remote.close();
+  }
+}

@@ -1,0 +1,58 @@
+package io.bowline.raft.examples.shards;
+
+import io.bowline.raft.model.Codec;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/**
+ * Where everything is; a value. It is a hint for callers: the shards themselves know what they
+ * serve.
+ *
+ * @param hosts the address of each
+ * @param shards the hosts of each
+ * @param slots the place of each
+ */
+record ShardMap(Map<String, String> hosts, Map<String, List<String>> shards, List<Place> slots) {
+  static final Codec<ShardMap> CODEC = Json.codec(ShardMap.class);
+  static final ShardMap EMPTY =
+      new ShardMap(Map.of(), Map.of(), Collections.nCopies(Request.SLOTS, new Place("", 0, "")));
+
+  /** {@code shard} is empty until it has one, and {@code next} unless it moves. */
+  record Place(String shard, long epoch, String next) {}
+
+  List<String> addressesOf(String shard) {
+    return shards.getOrDefault(shard, List.of()).stream()
+        .map(hosts::get)
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  boolean usesShard(String shard) {
+    return slots.stream()
+        .anyMatch(place -> place.shard().equals(shard) || place.next().equals(shard));
+  }
+
+  ShardMap with(int slot, Place place) {
+    List<Place> next = new ArrayList<>(slots);
+    next.set(slot, place);
+    return new ShardMap(hosts, shards, next);
+  }
+
+  ShardMap withHost(String id, String address) {
+    Map<String, String> next = new TreeMap<>(hosts);
+    next.put(id, address);
+    return new ShardMap(next, shards, slots);
+  }
+
+  /** Without hosts it goes. */
+  ShardMap withShard(String id, List<String> on) {
+    Map<String, List<String>> next = new TreeMap<>(shards);
+    next.put(id, on);
+    next.values().removeIf(List::isEmpty);
+    return new ShardMap(hosts, next, slots);
+  }
+}

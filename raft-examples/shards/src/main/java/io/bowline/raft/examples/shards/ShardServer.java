@@ -1,0 +1,100 @@
+package io.bowline.raft.examples.shards;
+
+import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.GroupsOutcome;
+import io.bowline.raft.HostDirectory;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.micrometer.MicrometerMetrics;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.StorageOptions;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.IntConsumer;
+
+/**
+ * One host of the service: a directory for all of its groups, leaders that spread, and the two
+ * faces.
+ */
+final class ShardServer implements AutoCloseable {
+  /** Each shard keeps up to twice that in the log. */
+  private static final long SNAPSHOT_EVERY_BYTES = 8 << 20;
+
+  final PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  final RaftHost host;
+
+  private final HostDirectory directory;
+
+  /** It listens, and serves no group yet. */
+  ShardServer(String id, String address, Path data) throws RaftException {
+    GrpcTransport transport = GrpcTransport.builder().plaintext().listen(address).build();
+    host =
+        RaftHost.builder()
+            .cluster(ClusterId.of("shards"))
+            .node(NodeId.of(id))
+            .transport(transport)
+            .metrics(new MicrometerMetrics(metrics))
+            .balanceLeaders()
+            .open();
+    transport.serveAdmin(host);
+    try {
+      directory = host.directory(data, StorageOptions.defaults(), ShardServer::describe);
+    } catch (RaftException e) {
+      host.close();
+      throw e;
+    }
+  }
+
+  private static GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
+    GroupBuilder<?, ?> builder =
+        group.equals(Atlas.GROUP)
+            ? host.group(group, new Atlas()).commands(Atlas.Change.CODEC).replies(ShardMap.CODEC)
+            : host.group(group, new Shard()).commands(Request.CODEC).replies(Reply.CODEC);
+    return builder.snapshots(SnapshotConfig.defaults().withEveryLogBytes(SNAPSHOT_EVERY_BYTES));
+  }
+
+  /**
+   * Opens what it has; at its first start it founds the map with the founders, or joins it if it is
+   * none of them.
+   *
+   * @param founders the address of each
+   * @return for the operator's work
+   */
+  GroupAdmin open(Map<String, String> founders, IntConsumer progress)
+      throws RaftException, IOException {
+    if (directory.groups().isEmpty()) {
+      GroupBuilder<?, ?> map = describe(host, Atlas.GROUP).storage(directory.place(Atlas.GROUP));
+      Member[] members =
+          founders.entrySet().stream()
+              .map(one -> Member.voter(NodeId.of(one.getKey()), one.getValue()))
+              .toArray(Member[]::new);
+      return (founders.containsKey(host.node().value())
+              ? map.bootstrap(Membership.of(members))
+              : map.join())
+          .admin()
+          .groups();
+    }
+    GroupsOutcome<GroupId> resumed = directory.resumeAll(progress).join();
+    if (!resumed.isDone()) {
+      throw new IOException("groups cannot be opened: " + resumed.problems());
+    }
+    return Objects.requireNonNull(host.groups().get(Atlas.GROUP)).admin().groups();
+  }
+
+  @Override
+  public void close() {
+    host.close();
+    metrics.close();
+  }
+}

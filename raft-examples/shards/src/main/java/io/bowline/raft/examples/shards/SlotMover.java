@@ -1,0 +1,81 @@
+package io.bowline.raft.examples.shards;
+
+import java.io.IOException;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Moves slots between shards. It keeps nothing: whoever asks next ends a move that was broken off.
+ */
+record SlotMover(Shards shards) {
+  /** When it returns the slot is served there. Its callers wait from its freeze until then. */
+  void move(int slot, String to) throws IOException, InterruptedException {
+    while (true) {
+      ShardMap.Place place =
+          shards.change(Atlas.Kind.BEGIN, to, List.of(), slot, 0).slots().get(slot);
+      if (!place.next().isEmpty()) {
+        carryOut(slot, place);
+      } else if (!place.shard().equals(to)) {
+        throw new IllegalArgumentException("there is no shard '" + to + "': make it first");
+      }
+      if (place.next().isEmpty() || place.next().equals(to)) {
+        return;
+      }
+    }
+  }
+
+  private void carryOut(int slot, ShardMap.Place move) throws IOException, InterruptedException {
+    if (!move.shard().isEmpty()) {
+      step(move.shard(), Request.Op.FREEZE, slot, move, Request.Page.NONE);
+      copy(slot, move);
+      step(move.shard(), Request.Op.DROP, slot, move, Request.Page.NONE);
+    } else {
+      step(move.next(), Request.Op.OWN, slot, move, Request.Page.NONE);
+    }
+    shards.change(Atlas.Kind.END, "", List.of(), slot, move.epoch());
+  }
+
+  /** A slot that is not frozen any more was dropped by another mover, behind its last page. */
+  private void copy(int slot, ShardMap.Place move) throws IOException, InterruptedException {
+    for (String after = ""; ; ) {
+      Reply exported =
+          shards.step(
+              move.shard(),
+              Request.step(Request.Op.EXPORT, slot, move.epoch(), after, Request.Page.NONE));
+      if (!exported.isHere()) {
+        return;
+      } else if (exported.page().entries().isEmpty()) {
+        step(move.next(), Request.Op.OWN, slot, move, exported.page());
+        return;
+      }
+      step(move.next(), Request.Op.IMPORT, slot, move, exported.page());
+      after = Collections.max(exported.page().entries().keySet());
+    }
+  }
+
+  private void step(String shard, Request.Op op, int slot, ShardMap.Place move, Request.Page page)
+      throws IOException, InterruptedException {
+    shards.step(shard, Request.step(op, slot, move.epoch(), "", page));
+  }
+
+  /** Gives each shard as many slots as any other, by as few moves as that takes; how many. */
+  int spread() throws IOException, InterruptedException {
+    for (int moves = 0; ; moves++) {
+      ShardMap map = shards.look();
+      List<String> owners = map.slots().stream().map(ShardMap.Place::shard).toList();
+      Comparator<String> bySlots =
+          Comparator.comparingInt(shard -> Collections.frequency(owners, shard));
+      String least =
+          map.shards().keySet().stream()
+              .min(bySlots)
+              .orElseThrow(() -> new IllegalArgumentException("there is no shard: make one first"));
+      String most = owners.contains("") ? "" : Collections.max(map.shards().keySet(), bySlots);
+      if (!most.isEmpty()
+          && Collections.frequency(owners, most) - Collections.frequency(owners, least) < 2) {
+        return moves;
+      }
+      move(owners.indexOf(most), least);
+    }
+  }
+}

@@ -1,0 +1,220 @@
+package io.bowline.raft.examples.shards;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.testkit.linearizability.Call;
+import io.bowline.raft.testkit.linearizability.HistoryRecorder;
+import io.bowline.raft.testkit.linearizability.HistoryText;
+import io.bowline.raft.testkit.linearizability.LinearizabilityChecker;
+import io.bowline.raft.testkit.linearizability.Models;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three hosts become five, and slots move, while callers add and read; over gRPC and real disks.
+ */
+@Timeout(240)
+class ScaleOutTest {
+  private static final int CALLERS = 6;
+  private static final List<String> KEYS =
+      IntStream.range(0, 24).mapToObj(number -> "key" + number).toList();
+
+  @TempDir Path directory;
+  private final Deque<AutoCloseable> open = new ArrayDeque<>();
+  private final Map<String, ShardServer> servers = new TreeMap<>();
+  private final Map<String, String> founders = new TreeMap<>();
+  private final HistoryRecorder<Call, String> history = new HistoryRecorder<>();
+  private final Map<String, Long> added = new ConcurrentHashMap<>();
+  private final AtomicInteger calls = new AtomicInteger();
+  private final AtomicInteger retriesBehindAMove = new AtomicInteger();
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final HttpClient http = HttpClient.newHttpClient();
+  private volatile boolean stopped;
+  private int port;
+
+  @AfterEach
+  void close() throws Exception {
+    stopped = true;
+    threads.shutdownNow();
+    for (AutoCloseable one : open) {
+      one.close();
+    }
+  }
+
+  private <T extends AutoCloseable> T keep(T one) {
+    open.push(one);
+    return one;
+  }
+
+  private ShardServer listen(String id) throws RaftException {
+    ShardServer server = keep(new ShardServer(id, "127.0.0.1:0", directory.resolve(id)));
+    servers.put(id, server);
+    return server;
+  }
+
+  private Shards found() throws Exception {
+    for (String id : List.of("n1", "n2", "n3")) {
+      founders.put(id, listen(id).host.address());
+    }
+    List<GroupAdmin> admins = new ArrayList<>();
+    for (ShardServer server : servers.values()) {
+      admins.add(server.open(founders, count -> {}));
+    }
+    Shards shards = keep(new Shards(List.copyOf(founders.values())));
+    Operator operator = keep(new Operator(shards, admins.get(0)));
+    for (Map.Entry<String, String> founder : founders.entrySet()) {
+      operator.announce(founder.getKey(), founder.getValue());
+    }
+    port = keep(new HttpFace(servers.values().iterator().next(), shards, operator, 0)).port();
+    return shards;
+  }
+
+  private String ask(String method, String path, String body) throws Exception {
+    HttpResponse<String> response =
+        http.send(
+            HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+                .method(method, HttpRequest.BodyPublishers.ofString(body))
+                .build(),
+            HttpResponse.BodyHandlers.ofString());
+    return response.statusCode() + " " + response.body().strip();
+  }
+
+  private void operate(String method, String path, String body) throws Exception {
+    int before = calls.get();
+    assertThat(ask(method, path, body)).isEqualTo("200 done");
+    await().pollInterval(Duration.ofMillis(5)).until(() -> calls.get() > before + 20);
+  }
+
+  @Test
+  void slotsMoveAndHostsAreAddedUnderLoad() throws Exception {
+    Shards shards = found();
+    for (String shard : List.of("a", "b", "c")) {
+      assertThat(ask("PUT", "/shards/" + shard, "n1 n2 n3")).isEqualTo("200 done");
+    }
+    assertThat(ask("POST", "/slots", "")).isEqualTo("200 256 moved");
+    List<Future<?>> callers = new ArrayList<>();
+    for (int number = 0; number < CALLERS; number++) {
+      int caller = number;
+      Shards own = keep(new Shards(List.copyOf(founders.values())));
+      callers.add(threads.submit(() -> call(own, caller)));
+    }
+
+    scaleOut();
+    for (String key : KEYS) {
+      operate("PUT", "/slots/" + Request.slotOf(key), "d");
+    }
+    operate("POST", "/shards/d", "n3 n1");
+    stopped = true;
+    for (Future<?> caller : callers) {
+      caller.get();
+    }
+
+    long steps =
+        new LinearizabilityChecker<>(Models.counter())
+            .require(history.history(), HistoryText.ofCalls(), Path.of("target", "shards.history"));
+    for (String key : KEYS) {
+      assertThat(shards.get(key)).as(key).isEqualTo(String.valueOf(added.get(key)));
+    }
+    assertThat(retriesBehindAMove).hasPositiveValue();
+    assertThat(servers.values().stream().map(server -> server.host.groups().keySet().toString()))
+        .containsExactly(
+            "[b, c, d, map]", "[a, c, map]", "[a, b, c, map]", "[a, d, map]", "[b, d, map]");
+    System.out.printf(
+        "%,d calls, linearizable in %,d steps; %d retries behind a move got the kept reply%n",
+        calls.get(), steps, retriesBehindAMove.get());
+  }
+
+  private void scaleOut() throws Exception {
+    for (String id : List.of("n4", "n5")) {
+      ShardServer server = listen(id);
+      server.open(founders, count -> {});
+      operate("PUT", "/hosts/" + id, server.host.address());
+    }
+    operate("POST", "/shards/a", "n1 n4");
+    operate("POST", "/shards/b", "n2 n5");
+    operate("PUT", "/shards/d", "n3 n4 n5");
+  }
+
+  /** Each write is asked again before its writer's next one, as if its reply had been lost. */
+  private int call(Shards shards, int caller) throws IOException, InterruptedException {
+    record Last(Request request, String reply, String shard) {}
+    Map<String, Shards.Writer> writers = new TreeMap<>();
+    Map<String, Last> last = new TreeMap<>();
+    for (Random random = new Random(caller); !stopped; calls.incrementAndGet()) {
+      String key = KEYS.get(random.nextInt(KEYS.size()));
+      if (random.nextBoolean()) {
+        HistoryRecorder<Call, String>.Asked asked = history.invoked(caller, Call.on(key, "get"));
+        String value = shards.get(key);
+        asked.returned(value.isEmpty() ? "0" : value);
+        continue;
+      }
+      Last before = last.get(key);
+      if (before != null) {
+        assertThat(shards.call(before.request())).isEqualTo(before.reply());
+        retriesBehindAMove.addAndGet(before.shard().equals(shards.shardOf(key)) ? 0 : 1);
+      }
+      Request request =
+          writers.computeIfAbsent(key, any -> shards.writer()).next(key, Request.Op.ADD, "1");
+      HistoryRecorder<Call, String>.Asked asked = history.invoked(caller, Call.on(key, "add", "1"));
+      String reply = shards.call(request);
+      asked.returned(reply);
+      added.merge(key, 1L, Long::sum);
+      last.put(key, new Last(request, reply, shards.shardOf(key)));
+    }
+    return caller;
+  }
+
+  @Test
+  void aShardIsDestroyedWhenItHasNoSlotAndItsIdIsUsedAnew() throws Exception {
+    found();
+    String slot = "/slots/" + Request.slotOf("colour");
+    for (List<String> step :
+        List.of(
+            List.of("/shards/a", "n1 n2 n3"),
+            List.of("/shards/b", "n1 n2 n3"),
+            List.of(slot, "a"),
+            List.of("/keys/colour", "red"))) {
+      assertThat(ask("PUT", step.get(0), step.get(1))).isEqualTo("200 done");
+    }
+
+    assertThat(ask("DELETE", "/shards/a", ""))
+        .isEqualTo("400 shard 'a' has slots: move them first");
+    assertThat(
+            List.of(
+                ask("PUT", slot, "b"),
+                ask("DELETE", "/shards/a", ""),
+                ask("PUT", "/shards/a", "n2"),
+                ask("PUT", slot, "a")))
+        .containsOnly("200 done");
+    assertThat(ask("GET", "/keys/colour", "")).isEqualTo("200 red");
+    assertThat(ask("DELETE", "/keys/colour", "")).isEqualTo("200 done");
+    assertThat(ask("POST", "/keys/colour", "7")).isEqualTo("200 7");
+    assertThat(ask("PUT", slot, "z")).isEqualTo("400 there is no shard 'z': make it first");
+    assertThat(ask("GET", "/metrics", "")).contains("bowline_commit_index", "group=\"b\"");
+  }
+}

@@ -1,0 +1,250 @@
+package io.bowline.raft.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.HostDirectory;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftListener;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.StateMachine;
+import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.transport.Transport;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three hosts with two host directories each, over gRPC and real disks. */
+@Timeout(120)
+class HostDirectoriesTest {
+  private static final List<GroupId> GOOD = ids("good");
+  private static final List<GroupId> BAD = ids("bad");
+
+  @TempDir Path directory;
+  private final List<RaftHost> hosts = new ArrayList<>();
+  private final Set<String> halted = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger messages = new AtomicInteger();
+  private volatile Completion.Action beforeBadForce = () -> {};
+
+  private static List<GroupId> ids(String name) {
+    return IntStream.range(0, 12).mapToObj(number -> GroupId.of(name + number)).toList();
+  }
+
+  /** Replies with the index. */
+  private static final class Indexes implements StateMachine<String, Long> {
+    @Override
+    public void apply(CommittedBatch<String, Long> batch) {
+      while (batch.next()) {
+        batch.reply(batch.index());
+      }
+    }
+
+    @Override
+    public Long query(String any) {
+      return 0L;
+    }
+  }
+
+  /** The directory "bad" of n1 does what the test wants before each force of its log. */
+  private final class BentDisk extends ForwardingDisk {
+    BentDisk() {
+      super(new FileDisk());
+    }
+
+    @Override
+    public DiskFile create(Path path) throws IOException {
+      DiskFile file = super.create(path);
+      return !path.startsWith(directory.resolve("n1/bad"))
+          ? file
+          : new ForwardingDiskFile(file) {
+            @Override
+            public void force(Completion done) {
+              done.after(
+                  () -> {
+                    beforeBadForce.run();
+                    file.force();
+                  });
+            }
+          };
+    }
+  }
+
+  private Transport counted(Transport real) {
+    return (Transport)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {Transport.class},
+            (proxy, method, arguments) -> {
+              messages.addAndGet(method.getName().equals("send") ? 1 : 0);
+              return method.invoke(real, arguments);
+            });
+  }
+
+  private GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
+    return host.group(group, new Indexes())
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .listener(
+            new RaftListener() {
+              @Override
+              public void halted(String reason) {
+                halted.add(host.node() + " " + group);
+              }
+            });
+  }
+
+  @BeforeEach
+  void start() throws RaftException {
+    for (String id : List.of("n1", "n2", "n3")) {
+      hosts.add(
+          RaftHost.builder()
+              .cluster(ClusterId.of("test"))
+              .node(NodeId.of(id))
+              .disk(new BentDisk())
+              .transport(counted(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build()))
+              .open());
+    }
+    Membership all =
+        Membership.of(
+            hosts.stream()
+                .map(host -> Member.voter(host.node(), host.address()))
+                .toArray(Member[]::new));
+    for (RaftHost host : hosts) {
+      for (List<GroupId> groups : List.of(GOOD, BAD)) {
+        Path path =
+            directory.resolve(host.node().value()).resolve(groups.equals(BAD) ? "bad" : "good");
+        HostDirectory place = host.directory(path, StorageOptions.defaults(), this::describe);
+        assertThat(
+                place
+                    .bootstrapOrResumeAll(
+                        groups.stream().collect(Collectors.toMap(id -> id, id -> all)), count -> {})
+                    .join()
+                    .problems())
+            .isEmpty();
+      }
+    }
+    write(GOOD);
+    write(BAD);
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .during(Duration.ofSeconds(1))
+        .until(() -> messages.getAndSet(0) == 0);
+  }
+
+  @AfterEach
+  void stop() {
+    hosts.parallelStream().forEach(RaftHost::close);
+  }
+
+  @SuppressWarnings("unchecked") // all are made by describe
+  private Optional<RaftNode<String, Long>> leader(GroupId group) {
+    return hosts.stream()
+        .map(host -> (RaftNode<String, Long>) host.groups().get(group))
+        .filter(node -> node != null && node.isLeader())
+        .findFirst();
+  }
+
+  private void write(List<GroupId> groups) {
+    for (GroupId group : groups) {
+      await()
+          .atMost(Duration.ofSeconds(20))
+          .pollInterval(Duration.ofMillis(2))
+          .until(
+              () ->
+                  leader(group).map(node -> node.propose("x").join()).orElse(null)
+                      instanceof Outcome.Committed);
+    }
+  }
+
+  @Test
+  void aPictureShowsWhoLivesAndEndsNoRest() {
+    await()
+        .during(Duration.ofMillis(1_500))
+        .until(() -> leader(GOOD.get(0)).orElseThrow().status().join().mayFail().orElse(-1) == 1);
+
+    assertThat(messages).hasValue(0);
+  }
+
+  @Test
+  void aForceThatFailsHaltsTheGroupsOfItsDirectoryAndNoOthers() {
+    beforeBadForce =
+        () -> {
+          throw new IOException("input/output error");
+        };
+
+    write(BAD.subList(0, 1));
+
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(halted)
+                    .containsExactlyInAnyOrderElementsOf(
+                        BAD.stream().map(group -> "n1 " + group).toList()));
+    write(BAD);
+    write(GOOD);
+  }
+
+  /** More groups wait for it than the log stage has threads. */
+  @Test
+  void aDirectoryThatHangsHoldsUpNoOther() throws ClassNotFoundException {
+    CompletableFuture<String> released = new CompletableFuture<>();
+    beforeBadForce = released::join;
+    try (Warnings warnings = new Warnings(Class.forName("io.bowline.raft.runtime.NodeReports"))) {
+      RaftHost first = hosts.get(0);
+      // n1 cannot write the ballot of the next term, and so answers no heartbeat
+      BAD.stream()
+          .map(this::leader)
+          .flatMap(Optional::stream)
+          .map(
+              node ->
+                  node.admin()
+                      .transfer(NodeId.of(NodeId.of("n2").equals(node.leader()) ? "n3" : "n2")))
+          .toList()
+          .forEach(CompletableFuture::join);
+      await()
+          .atMost(Duration.ofSeconds(20))
+          .until(() -> !warnings.of("streams of n1 stay").isEmpty());
+      write(GOOD);
+
+      await()
+          .until(
+              () ->
+                  GOOD.stream()
+                      .map(first.groups()::get)
+                      .allMatch(node -> node.status().join().durableIndex() >= 3));
+      assertThat(warnings.of("are ended")).isEmpty();
+    } finally {
+      released.complete("");
+    }
+  }
+}

@@ -1,0 +1,21 @@
+package io.bowline.raft.testkit.groups;
+
+import io.bowline.raft.testkit.simulation.FaultArea;
+import io.bowline.raft.testkit.simulation.Mark;
+import java.util.List;
+
+/** The rare events of a world of many groups. */
+public enum GroupMark implements Mark {
+  MANY_GROUPS_RAN,
+  CALL_TO_A_GROUP_AT_REST,
+  LEADERSHIP_BALANCED,
+  SHARED_SEGMENT_FREED,
+  SHARED_LOG_POISONED,
+  GROUP_MADE_ANEW,
+  REST_WITHOUT_A_MEMBER;
+
+  @Override
+  public List<FaultArea> needs() {
+    return List.of(FaultArea.values());
+  }
+}

@@ -1,0 +1,216 @@
+package io.bowline.raft.testkit.groups;
+
+import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.GroupsOutcome;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.network.NetworkRates;
+import io.bowline.raft.testkit.network.NetworkSettings;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The faults of a world of many groups, one every second or two; each ends by itself. */
+final class Troubles {
+  private static final long SECOND = 1_000_000_000L;
+
+  private final World world;
+  private final Prng random;
+  private boolean stopped;
+
+  /** Copies of old messages may arrive until then, and end a rest. */
+  long copiesUntil;
+
+  Troubles(World world) {
+    this.world = world;
+    this.random = world.simulation.random("troubles");
+  }
+
+  void begin() {
+    world.after(
+        random.exponential(3 * SECOND / 2),
+        "a trouble",
+        () -> {
+          if (!stopped) {
+            strike(
+                world.hosts.get(random.nextInt(world.hosts.size())),
+                random.logUniform(SECOND / 20, 6 * SECOND));
+            begin();
+          }
+        });
+  }
+
+  private void strike(Host host, long nanos) {
+    switch (random.nextInt(13)) {
+      case 0, 1 -> die(host, nanos);
+      case 2 -> world.hosts.forEach(each -> die(each, random.nextLong(SECOND)));
+      case 3, 4 -> arm(host, nanos);
+      case 5 -> host.disk.failForces(1);
+      case 6 -> {
+        host.disk.full(true);
+        world.after(nanos, "room again", () -> host.disk.full(false));
+      }
+      case 7 -> world.hosts.forEach(other -> cut(host, other, nanos));
+      case 8 -> cut(host, world.hosts.get(random.nextInt(world.hosts.size())), nanos);
+      case 9 -> pause(host, nanos);
+      case 10 -> closeOne(host, nanos);
+      case 11 -> mishaps();
+      default -> destroyOne();
+    }
+  }
+
+  /** A power cut soon behind a crash takes what the start between them has only read. */
+  private void die(Host host, long nanos) {
+    if (random.nextBoolean()) {
+      host.powerCut(random.nextBoolean() ? 0 : random.nextDouble());
+      world.after(nanos, "starts", host::start);
+    } else {
+      host.crash();
+      world.after(nanos, "starts", host::start);
+      if (random.nextBoolean()) {
+        world.after(nanos + random.nextLong(SECOND), "dies again", () -> dieUnlessStopped(host));
+      }
+    }
+  }
+
+  private void dieUnlessStopped(Host host) {
+    if (!stopped) {
+      die(host, SECOND / 10);
+    }
+  }
+
+  /** In the middle of a call to the disk. */
+  private void arm(Host host, long nanos) {
+    Host.Running running = host.running();
+    if (running != null) {
+      running.disk.arm((int) random.logUniform(1, 40), () -> die(host, nanos));
+    }
+  }
+
+  private void cut(Host one, Host other, long nanos) {
+    boolean bothWays = random.nextInt(4) > 0;
+    if (one.slot != other.slot) {
+      Consumer<Boolean> block =
+          more -> {
+            world.network.block(one.slot, other.slot, more);
+            if (bothWays) {
+              world.network.block(other.slot, one.slot, more);
+            }
+          };
+      block.accept(true);
+      world.after(nanos, "the path opens", () -> block.accept(false));
+    }
+  }
+
+  private void pause(Host host, long nanos) {
+    Host.Running running = host.running();
+    if (running != null) {
+      running.life.pauseUntil(world.simulation.now() + nanos);
+    }
+  }
+
+  private void closeOne(Host host, long nanos) {
+    List<RaftNode<?, ?>> nodes = List.copyOf(host.nodes().values());
+    if (!nodes.isEmpty()) {
+      var unused =
+          nodes
+              .get(random.nextInt(nodes.size()))
+              .closeAsync()
+              .thenRun(() -> world.after(nanos, "opens it again", host::openGroups));
+    }
+  }
+
+  private void mishaps() {
+    NetworkRates rates = world.network.rates();
+    double rate = random.nextBoolean() ? 0 : random.nextDouble() / 10;
+    copiesUntil = Long.MAX_VALUE;
+    rates.loss = rate;
+    rates.duplicates = rate;
+    rates.stale = rate;
+    rates.resets = rate / 20;
+  }
+
+  // ---- an operator destroys a group, and makes another one under its id
+
+  private void destroyOne() {
+    Group group = List.copyOf(world.groups.values()).get(random.nextInt(world.groups.size()));
+    FoundingId founding = group.founding;
+    boolean areFounded =
+        world.group(World.EVERYWHERE).founding != null
+            && world.hosts.stream().allMatch(host -> host.hasBootstrapped);
+    if (founding != null && areFounded && !group.id.equals(World.EVERYWHERE) && !isMakingOne()) {
+      group.isGoing = true;
+      List<NodeId> on = group.slots.stream().map(Names::id).toList();
+      insist(
+          admin -> admin.destroy(group.id, founding, on),
+          () -> world.after(5 * SECOND, "is made anew", () -> make(group)));
+    }
+  }
+
+  boolean isMakingOne() {
+    return world.groups.values().stream().anyMatch(group -> group.isGoing);
+  }
+
+  private void make(Group before) {
+    for (int slot : before.slots) {
+      Host.Running running = world.hosts.get(slot).running();
+      if (running != null
+          && running.directory != null
+          && running.directory.groups().contains(before.id)) {
+        throw world.simulation.failure(
+            "DESTROYED_STAYS", Names.id(slot) + " has " + before.id + " again");
+      }
+    }
+    Group next = new Group(world.simulation, before.id, before.slots);
+    next.isGoing = true;
+    world.groups.put(next.id, next);
+    insist(
+        admin -> admin.create(next.id, next.initial()),
+        () -> {
+          next.isGoing = false;
+          world.simulation.marks().hit(GroupMark.GROUP_MADE_ANEW);
+        });
+  }
+
+  /** One attempt after the other, each by whichever host runs, until all have done it. */
+  private void insist(
+      Function<GroupAdmin, CompletableFuture<GroupsOutcome<NodeId>>> wish, Runnable then) {
+    RaftNode<?, ?> node =
+        world.hosts.get(random.nextInt(world.hosts.size())).node(World.EVERYWHERE);
+    CompletableFuture<GroupsOutcome<NodeId>> outcome =
+        node == null
+            ? new CompletableFuture<>()
+            : wish.apply(node.admin().within(Duration.ofSeconds(1)).groups());
+    world.after(
+        3 * SECOND,
+        "the operator looks",
+        () -> {
+          if (outcome.isDone() && outcome.join().isDone()) {
+            then.run();
+          } else {
+            insist(wish, then);
+          }
+        });
+  }
+
+  /** Everything is whole, or will be in some seconds. */
+  void heal() {
+    stopped = true;
+    copiesUntil = Math.min(copiesUntil, world.simulation.now() + 60 * SECOND);
+    world.network.heal();
+    world.network.settings(NetworkSettings.calm());
+    for (Host host : world.hosts) {
+      host.disk.failForces(0);
+      host.disk.full(false);
+      Host.Running running = host.running();
+      if (running != null) {
+        running.disk.disarm();
+      }
+    }
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * A world of many groups in host directories, which rest and are balanced
+ * (docs/testing/many-groups.md).
+ */
+@NullMarked
+package io.bowline.raft.testkit.groups;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,42 @@
+package io.bowline.raft.testkit.groups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.testkit.simulation.Marks;
+import java.io.IOException;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Some seeds of the world of many groups; {@code -Dgroups.seeds=FIRST-LAST} runs others, and {@code
+ * -Dgroups.trace=FILE} writes their events.
+ */
+class ManyGroupsRunTest {
+  @Test
+  void everyCheckHoldsAndEveryRareEventOccurs() throws IOException {
+    String[] seeds = System.getProperty("groups.seeds", "1-24").split("-", 2);
+    String trace = System.getProperty("groups.trace");
+    Marks marks = new Marks();
+    try (Writer text = trace == null ? null : Files.newBufferedWriter(Path.of(trace))) {
+      for (long seed = Long.decode(seeds[0]); seed <= Long.decode(seeds[1]); seed++) {
+        long unused = new ManyGroupsRun(seed, text).run(marks);
+      }
+    }
+
+    assertThat(marks.seen().keySet())
+        .containsAll(
+            trace != null
+                ? List.of()
+                : Stream.of(GroupMark.values()).map(GroupMark::text).toList());
+  }
+
+  @Test
+  void aSeedGivesTheSameRun() {
+    assertThat(new ManyGroupsRun(7, null).run(new Marks()))
+        .isEqualTo(new ManyGroupsRun(7, null).run(new Marks()));
+  }
+}
