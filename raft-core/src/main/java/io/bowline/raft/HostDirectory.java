@@ -12,8 +12,6 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.shared.SharedLog;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -21,7 +19,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -33,10 +30,6 @@ import org.jspecify.annotations.Nullable;
  * the callback executor. Its host closes it.
  */
 public final class HostDirectory {
-  /** A hundred groups a second: those before have elected and rest when the next ones begin. */
-  private static final long PACE_NANOS = 10_000_000L;
-
-  private static final int AT_ONCE = 3;
 
   /** Opens or ends a group; blocks. */
   private interface Work {
@@ -48,9 +41,7 @@ public final class HostDirectory {
   private final GroupFactory factory;
   private final Set<GroupId> workedOn = ConcurrentHashMap.newKeySet();
 
-  /** Openings that wait for their time: the timers end with the host. */
-  private final Set<CompletableFuture<String>> paced = ConcurrentHashMap.newKeySet();
-
+  private final Set<PacedOpening> openings = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   private HostDirectory(RaftHost host, SharedLog log, GroupFactory factory) {
@@ -118,7 +109,8 @@ public final class HostDirectory {
   }
 
   /**
-   * Opens all groups that it holds and that are not open, a hundred a second.
+   * Opens all groups that it holds and that are not open, as fast as they find their leaders: 20 a
+   * second if they find none.
    *
    * @param progress hears how many have ended, on a thread of the host
    * @return the groups that could not be opened; the others run
@@ -150,42 +142,18 @@ public final class HostDirectory {
 
   private CompletableFuture<GroupsOutcome<GroupId>> paced(
       Map<GroupId, Work> all, IntConsumer progress) {
-    NodeEnvironment world = host.environment();
-    Map<GroupId, CompletableFuture<String>> ends = new TreeMap<>();
-    List<CompletableFuture<String>> before = new ArrayList<>();
-    AtomicInteger ended = new AtomicInteger();
-    long began = world.nanoTime();
-    all.forEach(
-        (group, work) -> {
-          long due = began + before.size() * PACE_NANOS;
-          CompletableFuture<?> turn =
-              before.size() < AT_ONCE
-                  ? CompletableFuture.completedFuture("")
-                  : before.get(before.size() - AT_ONCE);
-          CompletableFuture<String> end =
-              turn.thenCompose(any -> at(due))
-                  .thenCompose(
-                      any ->
-                          host.groups.containsKey(group)
-                              ? CompletableFuture.completedFuture("")
-                              : run(group, work));
-          before.add(end);
-          ends.put(
-              group,
-              end.whenComplete((problem, never) -> progress.accept(ended.incrementAndGet()))
-                  .exceptionally(thrown -> end.join()));
-        });
-    return GroupsOutcome.of(ends, world.executor(Stage.CALLBACK));
-  }
-
-  private CompletableFuture<String> at(long nanos) {
-    CompletableFuture<String> due = new CompletableFuture<>();
-    paced.add(due);
-    Runnable unused = host.environment().schedule(nanos, () -> due.complete(""));
+    all.keySet().removeAll(host.groups.keySet());
+    PacedOpening opening =
+        new PacedOpening(
+            host,
+            all.keySet(),
+            group -> run(group, Objects.requireNonNull(all.get(group))),
+            progress);
+    openings.add(opening);
     if (closed) {
-      due.complete("");
+      opening.stop();
     }
-    return due.whenComplete((any, never) -> paced.remove(due));
+    return opening.begin().whenComplete((outcome, never) -> openings.remove(opening));
   }
 
   /** Ends with the problem, which is empty if it is done. */
@@ -281,6 +249,6 @@ public final class HostDirectory {
   void close() {
     log.close();
     closed = true;
-    paced.forEach(due -> due.complete(""));
+    openings.forEach(PacedOpening::stop);
   }
 }

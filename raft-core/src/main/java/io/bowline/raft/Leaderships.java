@@ -1,27 +1,32 @@
 package io.bowline.raft;
 
+import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.host.Balancing;
 import io.bowline.raft.host.HostWord;
 import io.bowline.raft.host.Led;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.TransferOutcome;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The groups that a host leads, as the balancer sees and moves them. */
 final class Leaderships implements Balancing.Groups {
-  private record Progress(long term, long commitIndex, long atNanos) {}
+  /** One look at a group; as long as that rest of that node lasts, another would show the same. */
+  private record Look(RaftNode<?, ?> node, long rest, long commitIndex, long atNanos, Led led) {}
 
   private final RaftHost host;
-  private Map<GroupId, Progress> before = new ConcurrentHashMap<>();
+  private volatile Map<GroupId, Look> before = Map.of();
 
   Leaderships(RaftHost host) {
     this.host = host;
@@ -33,63 +38,95 @@ final class Leaderships implements Balancing.Groups {
   }
 
   @Override
-  public void report(Consumer<Led> receiver) {
-    Map<GroupId, Progress> last = before;
-    Map<GroupId, Progress> next = new ConcurrentHashMap<>();
-    before = next;
+  public void report(Consumer<List<Led>> receiver) {
+    Map<GroupId, Look> next = new TreeMap<>();
+    List<RaftNode<?, ?>> changed = new ArrayList<>();
+    long now = host.environment().nanoTime();
     for (RaftNode<?, ?> node : host.groups().values()) {
-      if (node.isLeader()) {
-        var unused =
-            node.status()
-                .thenAccept(
-                    status -> {
-                      Progress now =
-                          new Progress(
-                              status.term(), status.commitIndex(), host.environment().nanoTime());
-                      next.put(node.group(), now);
-                      if (status.role() == NodeRole.LEADER) {
-                        receiver.accept(
-                            new Led(
-                                node.group(),
-                                host.node(),
-                                status.term(),
-                                load(last.get(node.group()), now),
-                                successors(node, status)));
-                      }
-                    });
+      Look last = before.get(node.group());
+      if (last != null
+          && last.node().equals(node)
+          && last.rest() != 0
+          && last.rest() == node.runtime().vitals().rest()
+          && last.led().load() == 0) {
+        next.put(node.group(), new Look(node, last.rest(), last.commitIndex(), now, last.led()));
+      } else if (node.isLeader()) {
+        changed.add(node);
       }
     }
+    look(changed.iterator(), next, receiver);
   }
 
-  private static int load(@Nullable Progress last, Progress now) {
-    return last == null || last.term() != now.term()
+  /** One after the other, so that no call waits behind all of them. */
+  private void look(
+      Iterator<RaftNode<?, ?>> left, Map<GroupId, Look> next, Consumer<List<Led>> receiver) {
+    if (!left.hasNext()) {
+      before = next;
+      receiver.accept(next.values().stream().map(Look::led).toList());
+      return;
+    }
+    RaftNode<?, ?> node = left.next();
+    node.runtime()
+        .leadership()
+        .picture(
+            core -> {
+              if (core.role() == NodeRole.LEADER) {
+                long now = host.environment().nanoTime();
+                Led led =
+                    new Led(
+                        node.group(),
+                        host.node(),
+                        core.term(),
+                        load(before.get(node.group()), core, now),
+                        successors(node, core));
+                next.put(
+                    node.group(),
+                    new Look(node, node.runtime().vitals().rest(), core.commitIndex(), now, led));
+              }
+              look(left, next, receiver);
+            });
+  }
+
+  private static int load(@Nullable Look last, CoreStatus core, long now) {
+    return last == null || last.led().term() != core.term()
         ? 0
         : (int)
-            (Math.max(0, now.commitIndex() - last.commitIndex())
+            (Math.max(0, core.commitIndex() - last.commitIndex())
                 * 1e9
-                / Math.max(1, now.atNanos() - last.atNanos()));
+                / Math.max(1, now - last.atNanos()));
   }
 
   /** One with a lower priority would yield again (protocol 29). */
-  private List<NodeId> successors(RaftNode<?, ?> node, NodeStatus status) {
-    Member self = status.membership().member(host.node());
-    boolean changes =
-        node.runtime().members().isBusy()
-            || status.membership().isJoint()
-            || status.membershipIndex() > status.commitIndex();
-    if (self == null || changes) {
+  private List<NodeId> successors(RaftNode<?, ?> node, CoreStatus core) {
+    Membership members = core.effective();
+    Member self = members.member(host.node());
+    if (self == null
+        || node.runtime().members().isBusy()
+        || members.isJoint()
+        || core.membershipIndex() > core.commitIndex()) {
       return List.of();
     }
-    return status.members().stream()
-        .filter(
-            other ->
-                other.replication() == MemberStatus.Replication.REPLICATE
-                    && other.alive()
-                    && other.trouble().isEmpty())
-        .map(MemberStatus::member)
-        .filter(other -> other.role().votes() && other.priority() >= self.priority())
-        .map(Member::id)
-        .toList();
+    List<NodeId> successors = new ArrayList<>();
+    for (CoreStatus.Replication peer : core.peers()) {
+      Member other = members.member(peer.to());
+      if (other != null
+          && other.role().votes()
+          && other.priority() >= self.priority()
+          && isWell(node, peer)) {
+        successors.add(other.id());
+      }
+    }
+    return successors;
+  }
+
+  private boolean isWell(RaftNode<?, ?> node, CoreStatus.Replication peer) {
+    CoreStatus.Condition said = peer.condition();
+    return said != null
+        && !said.full()
+        && !said.stateLost()
+        && peer.state().equals("replicate")
+        && host.environment().nanoTime() - said.heardNanos()
+            < node.config.electionTimeout().toNanos();
   }
 
   @Override
@@ -99,24 +136,21 @@ final class Leaderships implements Balancing.Groups {
       receiver.accept(0);
       return;
     }
-    var unused =
-        node.status()
-            .thenAccept(
-                status -> {
-                  if (status.term() == move.term()
-                      && successors(node, status).contains(move.to())) {
-                    node.runtime()
-                        .leadership()
-                        .transfer(
-                            move.to(),
-                            outcome ->
-                                receiver.accept(
-                                    outcome instanceof TransferOutcome.Done done
-                                        ? done.term()
-                                        : 0));
-                  } else {
-                    receiver.accept(0);
-                  }
-                });
+    node.runtime()
+        .leadership()
+        .picture(
+            core -> {
+              if (core.term() == move.term() && successors(node, core).contains(move.to())) {
+                node.runtime()
+                    .leadership()
+                    .transfer(
+                        move.to(),
+                        outcome ->
+                            receiver.accept(
+                                outcome instanceof TransferOutcome.Done done ? done.term() : 0));
+              } else {
+                receiver.accept(0);
+              }
+            });
   }
 }

@@ -43,7 +43,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
 
   final RaftHost host;
   private final GroupId group;
-  private final RaftConfig config;
+  final RaftConfig config;
   private final NodeRuntime runtime;
   private final StateMachineAdapter<C, R> adapter;
   private final String place;

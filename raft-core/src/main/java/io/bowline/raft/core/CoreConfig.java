@@ -17,7 +17,7 @@ import io.bowline.raft.model.NodeId;
  * @param maxWaitingReads reads that wait for a round
  * @param preVote thesis §9.6
  * @param checkQuorum thesis §6.2
- * @param restAfterNanos a group rests when nothing has happened for so long; 0 for never
+ * @param restAfterNanos a group rests when no call has come for so long; 0 for never
  */
 public record CoreConfig(
     NodeId self,

@@ -288,7 +288,7 @@ final class Follower implements Role {
   }
 
   @Override
-  public void stir() {
+  public void stir(boolean isCall) {
     if (rests) {
       rests = false;
       state.ask(new Effect.Stirs());
@@ -297,7 +297,7 @@ final class Follower implements Role {
 
   @Override
   public void end() {
-    stir();
+    stir(false);
   }
 
   // ---- nobody speaks

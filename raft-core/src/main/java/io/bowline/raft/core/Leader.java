@@ -355,7 +355,7 @@ final class Leader implements Role {
     if (state.now() < nextBeatAt) {
       return this;
     } else if (rest.offer(round, changes.rests() && reads.isEmpty() && watches.isEmpty())) {
-      nextBeatAt = state.now() + state.config.electionTimeoutNanos() / 4; // so long it waits
+      nextBeatAt = state.now() + state.config.electionTimeoutNanos() / 2; // so long it waits
     } else {
       beat();
       replicator.sendToAll();
@@ -366,8 +366,8 @@ final class Leader implements Role {
   }
 
   @Override
-  public void stir() {
-    nextBeatAt = rest.end() ? state.now() : nextBeatAt;
+  public void stir(boolean isCall) {
+    nextBeatAt = rest.end(isCall) ? state.now() : nextBeatAt;
   }
 
   @Override
@@ -383,7 +383,7 @@ final class Leader implements Role {
 
   @Override
   public void end() {
-    rest.end();
+    rest.end(false);
     reads.refuseAll();
     watches.refuseAll();
     changes.end();

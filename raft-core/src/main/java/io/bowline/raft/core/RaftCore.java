@@ -68,7 +68,7 @@ public final class RaftCore {
       role = new Follower(state, null); // its patience begins now
     }
     if (state.config.mayRest() && Rest.isEndedBy(input)) {
-      role.stir();
+      role.stir(Rest.isCall(input));
     }
     if (input instanceof Input.Receive in) {
       if (!state.disk.hasFailed()) {
@@ -148,7 +148,7 @@ public final class RaftCore {
     } else if (input instanceof Input.Heard in) {
       role.heard(in);
     } else if (input instanceof Input.Stir) {
-      role.stir();
+      role.stir(false);
     } else if (input instanceof Input.CancelChange) {
       role.cancelChange();
     } else if (input instanceof Input.Met in) {

@@ -23,12 +23,15 @@ final class Rest {
   /** The round of the offer; 0 while there is none. */
   private long round;
 
-  private long quietSince;
+  /** That of the offer before: a member must have answered a later one. */
+  private long offeredLast;
+
+  /** Calls put it off, and an offer that was given up; an election does not. */
+  private long notBefore = Long.MIN_VALUE;
 
   Rest(CoreState state, Replicator replicator) {
     this.state = state;
     this.replicator = replicator;
-    this.quietSince = state.now();
   }
 
   /** Everything is, but time, figures and the answers that a quiet leader gets anyway. */
@@ -41,6 +44,15 @@ final class Rest {
         || input instanceof Input.Applied
         || input instanceof Input.Heard
         || input instanceof Input.Compacted);
+  }
+
+  /** More of these may follow soon. */
+  static boolean isCall(Input input) {
+    return input instanceof Input.Propose
+        || input instanceof Input.Read
+        || input instanceof Input.LeaseRead
+        || input instanceof Input.MemberRead
+        || (input instanceof Input.Receive in && in.message() instanceof Message.ReadIndex);
   }
 
   /**
@@ -82,12 +94,12 @@ final class Rest {
   boolean offer(long next, boolean nothingWaits) {
     long last = state.log.lastIndex();
     if (round != 0) {
-      end();
+      end(true);
       return false;
     } else if (!state.config.mayRest()
         || !nothingWaits
         || state.handOver.isUnderWay()
-        || state.now() - quietSince < state.config.restAfterNanos()
+        || state.now() < notBefore
         || !isAllHere(state, last)
         || state.applied() < last) {
       return false;
@@ -102,6 +114,7 @@ final class Rest {
       return false;
     }
     round = next;
+    offeredLast = next;
     asked.addAll(with);
     state.ask(new Effect.Rests(state.selfPeer(), state.term(), round, with));
     for (Progress peer : there) {
@@ -126,6 +139,7 @@ final class Rest {
     boolean isPreferred =
         other != null && self != null && other.role().votes() && other.priority() > self.priority();
     return !isPreferred
+        && peer.round() > offeredLast
         && replicator.isAlive(peer.peer())
         && peer.canLead(state.now())
         && peer.reached() >= state.log.lastIndex();
@@ -147,14 +161,14 @@ final class Rest {
   }
 
   /** Whether there was an offer; there is none now. */
-  boolean end() {
+  boolean end(boolean putsOff) {
     boolean wasOffered = round != 0;
     if (wasOffered) {
       round = 0;
       asked.clear();
       state.ask(new Effect.Stirs());
     }
-    quietSince = state.now();
+    notBefore = putsOff ? state.now() + state.config.restAfterNanos() : notBefore;
     return wasOffered;
   }
 

@@ -56,8 +56,8 @@ sealed interface Role permits Follower, Candidate, Leader {
 
   default void cancelChange() {}
 
-  /** Something has happened: a rest ends, and the next one is put off (protocol 36). */
-  default void stir() {}
+  /** Something has happened: a rest ends, and a call puts the next one off (protocol 36). */
+  default void stir(boolean isCall) {}
 
   default void heard(Input.Heard heard) {}
 

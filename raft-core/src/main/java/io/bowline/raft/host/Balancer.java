@@ -27,7 +27,7 @@ public final class Balancer {
   /** Entries a second that are worth no hand-over. */
   private static final int LEAST_LOAD = 100;
 
-  /** What a host leads. */
+  /** The groups that one host leads, in sum. */
   private static final class Share {
     int count;
     long load;

@@ -5,10 +5,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.NodeEnvironment;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
@@ -20,7 +18,7 @@ import java.util.function.LongConsumer;
 public final class Balancing {
   private static final GuardedLog LOG = GuardedLog.of(Balancing.class);
 
-  /** For the groups to report, and between two moves. */
+  /** Between two moves. */
   private static final long PAUSE_NANOS = 100_000_000L;
 
   /** The groups of this host. */
@@ -28,8 +26,8 @@ public final class Balancing {
     /** The other members of all of them. */
     Set<NodeId> hosts();
 
-    /** Each that this host leads reports soon, on any thread. */
-    void report(Consumer<Led> receiver);
+    /** Tells those that this host leads; soon, on any thread. */
+    void report(Consumer<List<Led>> receiver);
 
     /** If this host still leads that term; the receiver hears the successor's term, or 0. */
     void handOver(HostWord.Move move, LongConsumer receiver);
@@ -52,23 +50,19 @@ public final class Balancing {
     this.line = line;
     this.groups = groups;
     this.decider = new Decider(self, environment.nanoTime());
-    tickAfter(Decider.PERIOD_NANOS, this::gather);
+    tickLater();
   }
 
-  private synchronized void tickAfter(long nanos, Runnable task) {
+  private synchronized void tickLater() {
     if (!stopped) {
-      cancelTick = environment.schedule(environment.nanoTime() + nanos, task);
+      cancelTick =
+          environment.schedule(
+              environment.nanoTime() + Decider.PERIOD_NANOS, () -> groups.report(this::report));
     }
   }
 
-  private void gather() {
-    Queue<Led> led = new ConcurrentLinkedQueue<>();
-    tickAfter(PAUSE_NANOS, () -> report(List.copyOf(led)));
-    groups.report(led::add);
-  }
-
   private void report(List<Led> led) {
-    tickAfter(Decider.PERIOD_NANOS - PAUSE_NANOS, this::gather);
+    tickLater();
     Set<NodeId> all = new TreeSet<>(groups.hosts());
     all.add(self);
     NodeId decides;

@@ -97,7 +97,7 @@ public final class RollCall implements RestingGroups {
           Math.min(
               pair.intervalNanos,
               Math.min(config.heartbeatNanos(), config.electionTimeoutNanos() / 10));
-      pair.patienceNanos = Math.min(pair.patienceNanos, config.electionTimeoutNanos() / 2);
+      pair.patienceNanos = Math.min(pair.patienceNanos, config.electionTimeoutNanos() * 9 / 10);
       if (pair.seats.isEmpty()) {
         callLater(pair);
       }

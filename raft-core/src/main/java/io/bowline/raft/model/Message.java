@@ -137,7 +137,7 @@ public sealed interface Message {
   record ReadIndexReply(NodeId from, long term, long question, long index) implements Message {}
 
   /**
-   * In place of a heartbeat: nothing has happened for a while, and this member has all up to {@code
+   * In place of a heartbeat: no call has come for a while, and this member has all up to {@code
    * commit}, where the log ends. If it agrees, no more heartbeats come (protocol 36).
    */
   record Rest(NodeId from, long term, int replication, long round, long commit)

@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.TransferOutcome;
@@ -61,6 +62,14 @@ public final class LeaderDesk {
     if (receiver != null) {
       world.executor(NodeEnvironment.Stage.CALLBACK).execute(() -> receiver.accept(outcome));
     }
+  }
+
+  /**
+   * A picture of the core, on the raft stage: the receiver is ours, and returns at once. Any
+   * thread.
+   */
+  public void picture(Consumer<CoreStatus> receiver) {
+    loop.picture(receiver);
   }
 
   /** That peer's process seems to be gone: news if it leads (protocol 30). Any thread. */

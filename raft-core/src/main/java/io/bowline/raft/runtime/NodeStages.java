@@ -68,7 +68,7 @@ final class NodeStages {
             apply,
             shared,
             new Alarm(world, loop::task, loop::passTime),
-            new Resting(setup, shared.tail, loop::post),
+            new Resting(setup, shared, loop::post),
             listener);
     this.health =
         new HealthWatch(

@@ -52,9 +52,9 @@ final class RealEnvironment implements NodeEnvironment {
     own.put(Stage.RAFT, new StageExecutor(name + "-raft", RAFT_THREADS));
     own.put(Stage.LOG, new StageExecutor(name + "-log", LOG_THREADS));
     own.put(Stage.APPLY, new StageExecutor(name + "-apply", APPLY_THREADS));
-    own.put(Stage.BACKGROUND, new StageExecutor(name + "-background", BACKGROUND_THREADS));
+    own.put(Stage.BACKGROUND, StageExecutor.occasional(name + "-background", BACKGROUND_THREADS));
     own.put(Stage.CALLBACK, new StageExecutor(name + "-callback", CALLBACK_THREADS));
-    own.put(Stage.STATE, new StageExecutor(name + "-state", STATE_THREADS));
+    own.put(Stage.STATE, StageExecutor.occasional(name + "-state", STATE_THREADS));
     spare =
         new ThreadPoolExecutor(
             0,

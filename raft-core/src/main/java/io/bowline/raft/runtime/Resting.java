@@ -14,15 +14,18 @@ import org.jspecify.annotations.Nullable;
 final class Resting {
   private final NodeSetup setup;
   private final TailCache tail;
+  private final Vitals vitals;
   private final Consumer<Input> raftStage;
   private RestingGroups.@Nullable Stay stay;
   private List<Peer> with = List.of();
   private boolean borrows;
+  private long rests;
 
   /** {@code raftStage} has the core stepped, from any thread. */
-  Resting(NodeSetup setup, TailCache tail, Consumer<Input> raftStage) {
+  Resting(NodeSetup setup, SharedParts shared, Consumer<Input> raftStage) {
     this.setup = setup;
-    this.tail = tail;
+    this.tail = shared.tail;
+    this.vitals = shared.vitals;
     this.raftStage = raftStage;
   }
 
@@ -30,6 +33,7 @@ final class Resting {
     stop();
     tail.forget();
     with = rest.with();
+    vitals.rest = ++rests;
     stay =
         Objects.requireNonNull(setup.sharing())
             .resting()
@@ -51,6 +55,7 @@ final class Resting {
     if (stay != null) {
       stay.leave();
       stay = null;
+      vitals.rest = 0;
     }
   }
 

@@ -19,11 +19,12 @@ final class StageExecutor implements Executor {
   private static final GuardedLog LOG = GuardedLog.of(StageExecutor.class);
   private static final int MAX_THREADS = 31;
 
-  /** All threads but the first end after so long without a task. */
+  /** A thread ends after so long without a task, unless it is one that stays. */
   private static final long SPARE_NANOS = 20_000_000_000L;
 
   private final String name;
   private final int maxThreads;
+  private final int staying;
   private final Consumer<Thread> start;
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
 
@@ -42,8 +43,18 @@ final class StageExecutor implements Executor {
     this(name, maxThreads, Thread::start);
   }
 
+  /** Of a stage that no call waits for: none of its threads stays. */
+  static StageExecutor occasional(String name, int maxThreads) {
+    return new StageExecutor(name, maxThreads, Thread::start, 0);
+  }
+
   /** {@code start} throws where the process can have no more threads. */
   StageExecutor(String name, int maxThreads, Consumer<Thread> start) {
+    this(name, maxThreads, start, 1);
+  }
+
+  private StageExecutor(String name, int maxThreads, Consumer<Thread> start, int staying) {
+    this.staying = staying;
     this.start = start;
     this.name = name;
     this.maxThreads = Math.min(maxThreads, MAX_THREADS);
@@ -190,7 +201,7 @@ final class StageExecutor implements Executor {
     }
 
     private boolean sleepsInVain() {
-      if (slot == 0) {
+      if (slot < staying) {
         LockSupport.park(this);
         return false;
       }

@@ -14,6 +14,7 @@ public final class Vitals {
   private final NodeSetup setup;
   private final EventFeed events;
   volatile int sessions;
+  volatile long rest;
   volatile Health.@Nullable Trouble trouble = Health.Trouble.NO_LEADER;
   private volatile CommitTimes commitTimes = new CommitTimes(0, 0);
 
@@ -25,6 +26,11 @@ public final class Vitals {
   /** Where its events are followed. */
   public EventFeed events() {
     return events;
+  }
+
+  /** The number of the rest that lasts now, from 1; 0 while the node is awake. */
+  public long rest() {
+    return rest;
   }
 
   /** How many are open, as far as the log is applied. */

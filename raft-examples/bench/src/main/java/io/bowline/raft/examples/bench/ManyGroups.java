@@ -75,7 +75,9 @@ final class ManyGroups implements Callable<Integer> {
     try (GroupsCluster cluster = new GroupsCluster(directory.resolve("idle"), 1_000, true, true)) {
       bounds.atMost("seconds until 1,000 groups are founded and serve", cluster.start(), 30);
       bounds.atMost(
-          "elections for each group", (double) cluster.sum("elections") / cluster.groups, 1.5);
+          "elections and hand-overs for each group",
+          (double) cluster.sum("elections") / cluster.groups,
+          1.5);
       cluster.await("the leaders are even", cluster::isEven);
       Wait.seconds(rest);
       double[] cpu = new double[GroupsCluster.SIZE];
@@ -89,7 +91,9 @@ final class ManyGroups implements Callable<Integer> {
       stop(cluster);
       bounds.atMost("seconds until all serve again", cluster.start(), 30);
       bounds.atMost(
-          "elections for each group", (double) cluster.sum("elections") / cluster.groups, 1.5);
+          "elections and hand-overs for each group",
+          (double) cluster.sum("elections") / cluster.groups,
+          1.5);
     }
   }
 

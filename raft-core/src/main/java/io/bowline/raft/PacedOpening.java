@@ -1,0 +1,96 @@
+package io.bowline.raft;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.runtime.NodeEnvironment;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
+
+/**
+ * Opens many groups side by side, no faster than they find their leaders: where all began at once,
+ * their heartbeats would come late behind one another, and they would elect again and again.
+ */
+final class PacedOpening {
+  private static final long LOOK_NANOS = 20_000_000L;
+
+  private static final int AT_ONCE = 8;
+
+  /** So many may be without a leader; one counts for so long, for its peers may be down. */
+  private static final int MOST_ELECTING = 80;
+
+  private static final long ELECTING_NANOS = 4_000_000_000L;
+
+  private record Opened(GroupId group, long atNanos) {}
+
+  private final RaftHost host;
+  private final Function<GroupId, CompletableFuture<String>> opening;
+  private final IntConsumer progress;
+  private final Map<GroupId, CompletableFuture<String>> problems = new TreeMap<>();
+  private final AtomicInteger ended = new AtomicInteger();
+
+  // Guarded by this.
+  private final Deque<GroupId> waiting;
+  private final List<Opened> electing = new ArrayList<>();
+  private int begun;
+
+  /** {@code opening} ends with the problem, which is empty if there is none. */
+  PacedOpening(
+      RaftHost host,
+      Collection<GroupId> groups,
+      Function<GroupId, CompletableFuture<String>> opening,
+      IntConsumer progress) {
+    this.host = host;
+    this.opening = opening;
+    this.progress = progress;
+    this.waiting = new ArrayDeque<>(groups);
+    groups.forEach(group -> problems.put(group, new CompletableFuture<>()));
+  }
+
+  CompletableFuture<GroupsOutcome<GroupId>> begin() {
+    tick();
+    return GroupsOutcome.of(problems, host.environment().executor(NodeEnvironment.Stage.CALLBACK));
+  }
+
+  private synchronized void tick() {
+    long now = host.environment().nanoTime();
+    electing.removeIf(one -> now - one.atNanos() > ELECTING_NANOS || hasLeader(one.group()));
+    while (!waiting.isEmpty() && begun - ended.get() < AT_ONCE && electing.size() < MOST_ELECTING) {
+      GroupId group = waiting.remove();
+      begun++;
+      electing.add(new Opened(group, now));
+      var unused = opening.apply(group).thenAccept(problem -> end(group, problem));
+    }
+    if (!waiting.isEmpty()) {
+      Runnable unused = host.environment().schedule(now + LOOK_NANOS, this::tick);
+    }
+  }
+
+  private boolean hasLeader(GroupId group) {
+    RaftNode<?, ?> node = host.groups.get(group);
+    return node != null && node.leader() != null;
+  }
+
+  private void end(GroupId group, String problem) {
+    try {
+      progress.accept(ended.incrementAndGet());
+    } finally {
+      Objects.requireNonNull(problems.get(group)).complete(problem);
+    }
+  }
+
+  /** The host closes, and its timers end. */
+  synchronized void stop() {
+    waiting.forEach(
+        group -> Objects.requireNonNull(problems.get(group)).complete("the host was closed"));
+    waiting.clear();
+  }
+}
