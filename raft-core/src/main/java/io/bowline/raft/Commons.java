@@ -11,6 +11,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.runtime.CacheBudget;
+import io.bowline.raft.runtime.Foreign;
 import io.bowline.raft.runtime.Sharing;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.shared.SharedLog;
@@ -40,6 +41,7 @@ final class Commons implements Line {
   private final Sharing sharing;
   private final @Nullable Duration restAfter;
   private volatile @Nullable Balancing balancing;
+  private volatile boolean tellFails; // told once, until a word has gone out again
 
   Commons(RaftHost host, @Nullable Duration restAfter, long cacheBytes) {
     this.host = host;
@@ -86,6 +88,7 @@ final class Commons implements Line {
 
   @Override
   public void tell(NodeId to, HostWord word) {
+    boolean wasInterrupted = Thread.currentThread().isInterrupted();
     try {
       if (to.equals(host.node())) {
         Runnable unused =
@@ -93,8 +96,14 @@ final class Commons implements Line {
       } else {
         host.transport().tell(to, WordForm.encode(word));
       }
-    } catch (RuntimeException e) { // words may be lost
-      LOG.about(host.node(), null).warn(e, "the transport threw: the word is lost");
+      tellFails = false;
+    } catch (RuntimeException | Error e) { // words may be lost
+      if (!tellFails) {
+        LOG.about(host.node(), null).warn(e, "the transport threw: words to other hosts are lost");
+      }
+      tellFails = true;
+    } finally {
+      Foreign.clean(wasInterrupted);
     }
   }
 
@@ -158,6 +167,14 @@ final class Commons implements Line {
 
   /** Before the groups are closed. */
   void stop() {
+    boolean wasInterrupted = Thread.currentThread().isInterrupted();
+    try {
+      host.transport().leaving();
+    } catch (RuntimeException | Error e) { // not ours: the groups are closed all the same
+      LOG.about(host.node(), null).warn(e, "the transport threw: the call is lost");
+    } finally {
+      Foreign.clean(wasInterrupted); // or close would not wait for the groups
+    }
     Balancing balancer = balancing;
     if (balancer != null) {
       balancer.stop();

@@ -31,8 +31,6 @@ import org.slf4j.Logger;
  * RaftNode} for each group. Safe from any thread.
  */
 public final class RaftHost implements AutoCloseable {
-  private static final GuardedLog LOG = GuardedLog.of(RaftHost.class);
-
   private final ClusterId cluster;
   private final NodeId node;
   private final Transport transport;
@@ -170,11 +168,6 @@ public final class RaftHost implements AutoCloseable {
    *     not in time
    */
   public boolean close(Duration patience) {
-    try {
-      transport.leaving();
-    } catch (RuntimeException | Error e) { // not ours: the groups are closed all the same
-      LOG.about(node, null).warn(e, "the transport threw: the call is lost");
-    }
     commons.stop();
     boolean all = nodes.close(patience, commons::closeDirectories);
     try {

@@ -64,10 +64,12 @@ class SeamTransportTest {
   static final Map<String, Fate> ROWS = new TreeMap<>();
 
   static {
-    for (String lost : List.of("send", "reset", "health", "peers", "closeGroup", "leaving")) {
+    for (String lost :
+        List.of(
+            "send", "reset", "health", "peers", "closeGroup", "leaving", "tell", "isAnsweredBy")) {
       ROWS.put("Transport." + lost, Fate.LOST);
     }
-    for (String told : List.of("start", "openGroup", "address", "close")) {
+    for (String told : List.of("start", "openGroup", "address", "close", "carriesWords")) {
       ROWS.put("Transport." + told, Fate.TOLD);
     }
     for (String lost : List.of("say", "admit", "refuse")) {
@@ -84,6 +86,8 @@ class SeamTransportTest {
   private static final Set<String> PASSIVE =
       Set.of("Transport.send", "Transport.peers", "GroupLink.say", "GroupLink.admit");
 
+  private static final Set<String> OF_WORDS = Set.of("Transport.tell", "Transport.carriesWords");
+
   @TempDir Path root;
   private ThreeMembers members = new ThreeMembers(Path.of("."));
   private final CountDownLatch release = new CountDownLatch(1);
@@ -98,6 +102,11 @@ class SeamTransportTest {
     members = new ThreeMembers(root);
     members.between =
         (id, straight) -> id.equals("n1") ? bent(Transport.class, straight) : straight;
+    members.hostOf = // only a host that balances has words for others
+        id ->
+            id.equals("n1") && struck != null && OF_WORDS.contains(struck)
+                ? RaftHost.builder().balanceLeaders()
+                : RaftHost.builder();
     members.config = // n1 leads while it is heard
         id ->
             RaftConfig.builder()
@@ -179,6 +188,9 @@ class SeamTransportTest {
                 senders.add(Thread.currentThread());
               }
               strike(seam.getSimpleName() + "." + method.getName());
+              if (method.getName().equals("carriesWords")) {
+                return true; // and loses them all, which a transport may
+              }
               Object[] given = arguments;
               if (given != null) {
                 given = given.clone();
@@ -286,7 +298,7 @@ class SeamTransportTest {
   /** Has n1 call that method: most are called when it comes back. */
   private void provoke(String row) {
     try {
-      if (row.equals("Transport.reset")) {
+      if (row.equals("Transport.reset") || row.equals("Transport.isAnsweredBy")) {
         members.network().isolate(NodeId.of("n2")); // connected, and silent
       } else if (row.equals("GroupLink.refuse")) {
         members.open("n2", "another/n2", LATER);

@@ -67,6 +67,9 @@ final class ThreeMembers implements AutoCloseable {
   /** What stands between a member's host and the network. */
   BiFunction<String, Transport, Transport> between = (id, straight) -> straight;
 
+  /** How its host begins. */
+  Function<String, RaftHost.Builder> hostOf = id -> RaftHost.builder();
+
   /** What its files lie on. */
   Function<String, Disk> disk = id -> new FileDisk();
 
@@ -93,7 +96,8 @@ final class ThreeMembers implements AutoCloseable {
     machine.onApply = seen::add;
     String address = "local:" + id.substring(1);
     RaftHost host =
-        RaftHost.builder()
+        hostOf
+            .apply(id)
             .cluster(ClusterId.of("test"))
             .node(NodeId.of(id))
             .transport(between.apply(id, network.transport(address)))

@@ -110,8 +110,8 @@ final class GroupCommit {
         segment.file().force(error -> forced(block, error));
       }
       completesLater = forces;
-    } catch (RuntimeException e) { // all groups would wait for ever
-      fail(new IOException("the log of the directory threw " + e, e));
+    } catch (RuntimeException | Error e) {
+      threw(e);
       completesLater = false;
     } finally {
       lock.unlock();
@@ -241,9 +241,16 @@ final class GroupCommit {
     lock.lock();
     try {
       work.run();
+    } catch (RuntimeException | Error e) {
+      threw(e);
     } finally {
       lock.unlock();
     }
+  }
+
+  /** Nobody knows what is written by half, and all groups would wait for ever: they halt. */
+  private void threw(Throwable cause) {
+    fail(new IOException("the log of the directory threw " + cause, cause));
   }
 
   /** Of those that wait, first come first served; null if there is no room, or after a failure. */

@@ -73,6 +73,37 @@ class SharedLogTest extends SharedLogUnderTest {
   }
 
   @Test
+  void aDiskThatThrowsAnErrorFailsAllWritesAndLeavesNoneWaiting() throws IOException {
+    AtomicBoolean throwsNow = new AtomicBoolean();
+    SharedLog log =
+        open(
+            new ForwardingDisk(new CrashDisk()) {
+              @Override
+              protected DiskFile wrap(DiskFile file) {
+                return new ForwardingDiskFile(file) {
+                  @Override
+                  public void force(Completion done) {
+                    if (throwsNow.getAndSet(false)) {
+                      throw new NoClassDefFoundError("harm");
+                    }
+                    file.force(done);
+                  }
+                };
+              }
+            },
+            MEMORY);
+    List<RaftStorage> groups = List.of(make(log, A), make(log, B));
+    List<String> told = new ArrayList<>();
+    throwsNow.set(true);
+
+    for (RaftStorage group : groups) {
+      group.append(List.of(Entries.batch(1, 1, 1, 10)), 0, failure -> told.add("" + failure));
+    }
+
+    assertThat(told).hasSize(2).allMatch(failure -> failure.contains("harm"));
+  }
+
+  @Test
   void writesThatWaitShareABlockAndItsForce() throws IOException {
     List<Runnable> forcing = new ArrayList<>();
     AtomicBoolean holds = new AtomicBoolean();
