@@ -12,6 +12,8 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
 import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -33,6 +35,7 @@ final class TourLoad implements AutoCloseable {
 
   private final Queue<Object> failures = new ConcurrentLinkedQueue<>();
   private final AtomicLong open = new AtomicLong();
+  private volatile long toldNanos = System.nanoTime();
 
   TourLoad(List<String> addresses, Tls tls, int perSecond) throws InterruptedException {
     transport = GrpcClientTransport.builder().tls(tls).build();
@@ -61,7 +64,12 @@ final class TourLoad implements AutoCloseable {
   }
 
   private void write(String word) {
-    open.incrementAndGet();
+    long waiting = open.incrementAndGet();
+    if (waiting % 10_000 == 0 && System.nanoTime() - toldNanos > 500_000_000L) {
+      toldNanos =
+          System.nanoTime(); // between the commands, so that one sees which has held them up
+      System.out.println(LocalTime.now(ZoneOffset.UTC) + ": " + waiting + " writes wait");
+    }
     CompletableFuture<?> unused =
         requireNonNull(clients.get(word))
             .submit(word)
