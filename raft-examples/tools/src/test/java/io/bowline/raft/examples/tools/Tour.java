@@ -9,6 +9,7 @@ import com.google.gson.JsonParser;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.examples.lab.Authority;
 import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.AdminRequest;
@@ -22,6 +23,7 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -50,6 +52,7 @@ final class Tour implements AutoCloseable {
 
   private final String format;
   private final List<TourHost> guests = new ArrayList<>();
+  private final Set<Integer> guestPorts = new HashSet<>();
   private final GrpcAdmin admin;
   private final PrintStream console = System.out;
 
@@ -154,10 +157,19 @@ final class Tour implements AutoCloseable {
   /** A further host, in this process, that joins that group. */
   TourHost guest(String id, String group) throws IOException, RaftException {
     authority.issue("node/" + id);
-    TourHost guest = new TourHost(directory, "shop", id, "127.0.0.1:0");
+    TourHost guest = new TourHost(directory, "shop", id, "127.0.0.1:" + unusedPort());
     guests.add(guest);
     assertThat(guest.obey("join " + group)).isEqualTo("ok");
     return guest;
+  }
+
+  /** The address of a guest that has left is still a member's: the system would give it anew. */
+  private int unusedPort() {
+    int port;
+    do {
+      port = Ports.free(1).get(0);
+    } while (!guestPorts.add(port));
+    return port;
   }
 
   void section(String title, String text) {

@@ -12,8 +12,6 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
 import java.time.Duration;
-import java.time.LocalTime;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -26,6 +24,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** An open load of sixteen clients, each of which counts a word of its own. */
 final class TourLoad implements AutoCloseable {
+  private static final long SLOW_NANOS = 500_000_000L;
+
   private final GrpcClientTransport transport;
   private final Pace pace;
   private final Map<String, RaftClient<String, Long>> clients = new TreeMap<>();
@@ -64,12 +64,8 @@ final class TourLoad implements AutoCloseable {
   }
 
   private void write(String word) {
-    long waiting = open.incrementAndGet();
-    if (waiting % 10_000 == 0 && System.nanoTime() - toldNanos > 500_000_000L) {
-      toldNanos =
-          System.nanoTime(); // between the commands, so that one sees which has held them up
-      System.out.println(LocalTime.now(ZoneOffset.UTC) + ": " + waiting + " writes wait");
-    }
+    open.incrementAndGet();
+    long began = System.nanoTime();
     CompletableFuture<?> unused =
         requireNonNull(clients.get(word))
             .submit(word)
@@ -81,7 +77,18 @@ final class TourLoad implements AutoCloseable {
                     failures.add(outcome);
                   }
                   open.decrementAndGet();
+                  tellIfSlow(word, began);
                 });
+  }
+
+  /** Between the lines of the commands, so that one sees which of them has held it up. */
+  private void tellIfSlow(String word, long began) {
+    long now = System.nanoTime();
+    if (now - began > SLOW_NANOS && now - toldNanos > SLOW_NANOS / 2) {
+      toldNanos = now;
+      System.out.println(
+          "a write of " + word + " took " + (now - began) / 1_000_000 + " ms; " + open + " wait");
+    }
   }
 
   /** Ends it: no call has failed, and the group has each once. How many there were. */

@@ -162,11 +162,9 @@ final class TourRefusals {
     tour.note("62 more learners are added");
     for (int i = 0; i < 62; i++) {
       try (TourHost guest = tour.guest("g" + i, "solo")) {
-        assertThat(
-                tour.quietly(
-                        "admin add-learner g" + i + " " + guest.host.address() + " --group solo")
-                    .exit())
-            .isZero();
+        Output added =
+            tour.quietly("admin add-learner g" + i + " " + guest.host.address() + " --group solo");
+        assertThat(added.exit()).as(added.out()).isZero();
       }
     }
     tour.refused("add n3 " + tour.address(3) + " --group solo", "TOO_MANY");
