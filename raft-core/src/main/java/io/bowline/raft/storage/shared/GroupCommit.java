@@ -101,7 +101,7 @@ final class GroupCommit {
   }
 
   private void flush() {
-    boolean completesLater;
+    boolean completesLater = false;
     lock.lock();
     try {
       Block block = waiting.isEmpty() && !wantsProof && lack == null ? null : writeBlock();
@@ -112,12 +112,11 @@ final class GroupCommit {
       completesLater = forces;
     } catch (RuntimeException | Error e) {
       threw(e);
-      completesLater = false;
     } finally {
       lock.unlock();
-    }
-    if (!completesLater) {
-      goOn();
+      if (!completesLater) {
+        goOn();
+      }
     }
   }
 
@@ -251,6 +250,10 @@ final class GroupCommit {
   /** Nobody knows what is written by half, and all groups would wait for ever: they halt. */
   private void threw(Throwable cause) {
     fail(new IOException("the log of the directory threw " + cause, cause));
+    if (cause instanceof Error error) { // its thread must hear of it too
+      tell();
+      throw error;
+    }
   }
 
   /** Of those that wait, first come first served; null if there is no room, or after a failure. */

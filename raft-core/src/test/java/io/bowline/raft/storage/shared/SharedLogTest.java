@@ -96,9 +96,11 @@ class SharedLogTest extends SharedLogUnderTest {
     List<String> told = new ArrayList<>();
     throwsNow.set(true);
 
-    for (RaftStorage group : groups) {
-      group.append(List.of(Entries.batch(1, 1, 1, 10)), 0, failure -> told.add("" + failure));
-    }
+    List<EntryBatch> entries = List.of(Entries.batch(1, 1, 1, 10));
+    Completion tells = failure -> told.add("" + failure);
+    assertThatThrownBy(() -> groups.get(0).append(entries, 0, tells))
+        .isInstanceOf(NoClassDefFoundError.class);
+    groups.get(1).append(entries, 0, tells);
 
     assertThat(told).hasSize(2).allMatch(failure -> failure.contains("harm"));
   }
