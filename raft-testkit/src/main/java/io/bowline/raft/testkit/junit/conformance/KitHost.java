@@ -7,6 +7,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.transport.DirectoryState;
@@ -54,6 +55,9 @@ final class KitHost implements TransportHandler {
 
     /** A message. */
     record Received(GroupId group, Peer from, Message message) implements Told {}
+
+    /** A word of another host. */
+    record Heard(NodeId from, Payload word) implements Told {}
   }
 
   final NodeId id;
@@ -201,6 +205,11 @@ final class KitHost implements TransportHandler {
   public void received(GroupId group, Peer from, Message message) {
     note(new Told.Received(group, from, message));
     onReceived.accept(from, message);
+  }
+
+  @Override
+  public void told(NodeId from, Payload word) {
+    note(new Told.Heard(from, word));
   }
 
   @Override

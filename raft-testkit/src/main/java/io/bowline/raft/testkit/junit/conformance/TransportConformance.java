@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
  * where a connection breaks or a queue is full, and says so where it can. Between two transports
  * over TCP the kit lays a {@link Cable} in order to be a slow peer or a broken connection.
  */
-public abstract class TransportConformance extends TransportIdentityRules {
+public abstract class TransportConformance extends TransportWordRules {
   private static final int CHUNK = 16 << 10;
 
   /** For JUnit, which makes one for each test. */

@@ -193,6 +193,11 @@ abstract class TransportIdentityRules extends TransportRules {
     KitHost n1 = start("n1").serves();
     KitHost n2 = start("n2");
     n1.knows(n2);
+    until(
+        "it is time for a hello",
+        () ->
+            n1.told(KitHost.Told.Opened.class).stream()
+                .anyMatch(one -> !one.link().isForEntries()));
     assertFalse(
         await(() -> n1.send(n2, n1.beat(1)), aWhile()), "a group that is not served passes");
     assertEquals(List.of(), n2.told(), "told of a group that is not served");

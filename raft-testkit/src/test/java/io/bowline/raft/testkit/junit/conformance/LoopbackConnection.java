@@ -3,6 +3,8 @@ package io.bowline.raft.testkit.junit.conformance;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.transport.GroupWord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,6 +20,9 @@ final class LoopbackConnection {
 
   /** The group is refused; or, if it is not served, asked for again later. */
   record Refusal(String reason, boolean notServed) {}
+
+  /** A word of the host itself. */
+  record Word(NodeId from, Payload bytes) {}
 
   private static final long HEADER_BYTES = 64;
 
@@ -83,6 +88,10 @@ final class LoopbackConnection {
 
   void refuse(boolean byDialer, GroupId group, Refusal refusal) {
     (byDialer ? out : back).add(new Item(group, refusal, HEADER_BYTES));
+  }
+
+  void tell(Word word) {
+    out.add(new Item(KitHost.GROUP, word, HEADER_BYTES + word.bytes().length()));
   }
 
   /** Sends, or drops: what is large waits only behind nothing. */

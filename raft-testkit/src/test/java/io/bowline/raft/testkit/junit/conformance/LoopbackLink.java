@@ -16,9 +16,6 @@ final class LoopbackLink implements GroupLink {
   /** The newest that the dialer said, at the end that was dialled. */
   volatile GroupWord.@Nullable Hello hello;
 
-  /** When that was. */
-  volatile long helloNanos;
-
   /** Whether the host knows of it. */
   volatile boolean isTold;
 

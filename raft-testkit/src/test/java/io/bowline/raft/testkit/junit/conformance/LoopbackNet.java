@@ -9,6 +9,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** What lies between the loopback transports of one test: addresses, cables, and what was said. */
@@ -22,6 +23,10 @@ final class LoopbackNet {
 
   final ExecutorService pool = Executors.newCachedThreadPool(THREADS);
   final List<String> refusals = new CopyOnWriteArrayList<>();
+
+  /** Counts all calls of send: a clock that no busy machine bends. */
+  final AtomicLong sends = new AtomicLong();
+
   private final Map<String, LoopbackTransport> listening = new ConcurrentHashMap<>();
   private final Map<String, LoopbackCable> cables = new ConcurrentHashMap<>();
   private final AtomicInteger numbers = new AtomicInteger();

@@ -32,8 +32,8 @@ class LoopbackTransport implements Transport {
   private final String address;
   private final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
   private final Map<GroupId, Map<NodeId, List<String>>> peers = new ConcurrentHashMap<>();
-  private final List<LoopbackConnection> dialed = new CopyOnWriteArrayList<>();
-  private final List<LoopbackConnection> accepted = new CopyOnWriteArrayList<>();
+  final List<LoopbackConnection> dialed = new CopyOnWriteArrayList<>();
+  final List<LoopbackConnection> accepted = new CopyOnWriteArrayList<>();
   private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
   private final Object deliveries = new Object();
   private @Nullable LocalNode local;
@@ -114,8 +114,8 @@ class LoopbackTransport implements Transport {
     }
   }
 
-  /** Whether a hello of that age is handed over when its group opens. */
-  boolean handsOver(long ageNanos) {
+  /** Whether a hello on that connection is handed over once its group is served. */
+  boolean handsOver(LoopbackConnection connection) {
     return true;
   }
 
@@ -244,6 +244,10 @@ class LoopbackTransport implements Transport {
         hello(on.makeLink(false, group), hello);
         return;
       }
+      if (content instanceof LoopbackConnection.Word word) {
+        handler().told(word.from(), word.bytes());
+        return;
+      }
       LoopbackLink link = on.link(isDialled, group);
       if (link == null) {
         return;
@@ -266,8 +270,7 @@ class LoopbackTransport implements Transport {
 
   private void hello(LoopbackLink link, GroupWord.Hello hello) {
     link.hello = hello;
-    link.helloNanos = System.nanoTime();
-    if (groups.contains(link.group())) {
+    if (groups.contains(link.group()) && handsOver(link.connection)) {
       link.isTold = true;
       tell(link, hello);
     } else {
@@ -326,7 +329,7 @@ class LoopbackTransport implements Transport {
   }
 
   private boolean isDue(LoopbackLink link) {
-    return !closed && !link.isTold && handsOver(System.nanoTime() - link.helloNanos);
+    return !closed && !link.isTold && handsOver(link.connection);
   }
 
   @Override
@@ -357,6 +360,7 @@ class LoopbackTransport implements Transport {
 
   @Override
   public boolean send(GroupId group, Peer to, Message message) {
+    net.sends.incrementAndGet();
     if (closed) {
       return false;
     }

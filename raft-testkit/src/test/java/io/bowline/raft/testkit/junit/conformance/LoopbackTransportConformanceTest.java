@@ -11,7 +11,7 @@ class LoopbackTransportConformanceTest extends TransportConformance {
 
   @Override
   protected Transport create(@Nullable String address) {
-    return new LoopbackTransport(net, address);
+    return new WordyLoopback(net, address);
   }
 
   @Override

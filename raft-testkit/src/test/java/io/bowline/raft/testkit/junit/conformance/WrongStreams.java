@@ -161,7 +161,11 @@ final class WrongStreams {
     }
   }
 
+  /** Of those who had tried to send before it served its first group. */
   static final class ForgetsHellos extends LoopbackTransport {
+    private final long sendsAtStart = net.sends.get();
+    private volatile @Nullable List<LoopbackConnection> forgotten;
+
     ForgetsHellos(LoopbackNet net, @Nullable String address) {
       super(net, address);
     }
@@ -172,8 +176,17 @@ final class WrongStreams {
     }
 
     @Override
-    boolean handsOver(long ageNanos) {
-      return ageNanos < 20_000_000;
+    public void openGroup(GroupId group) {
+      if (forgotten == null) {
+        forgotten = net.sends.get() > sendsAtStart ? List.copyOf(accepted) : List.of();
+      }
+      super.openGroup(group);
+    }
+
+    @Override
+    boolean handsOver(LoopbackConnection connection) {
+      List<LoopbackConnection> lost = forgotten;
+      return lost == null || !lost.contains(connection);
     }
   }
 

@@ -83,8 +83,7 @@ final class WrongTransports {
           wrong(
               "forgets hellos that came long ago",
               WrongStreams.ForgetsHellos::new,
-              "aHelloOfAGroupThatIsServedLaterIsHandedOver",
-              "aClosedGroupPassesNothingAndARestartedOneIsConnectedAnew"),
+              "aHelloOfAGroupThatIsServedLaterIsHandedOver"),
           wrong(
               "knows one address",
               WrongStreams.KnowsOneAddress::new,
@@ -133,6 +132,16 @@ final class WrongTransports {
               "has one connection for all",
               WrongMessages.OneForAll::new,
               "controlDoesNotWaitBehindEntries"),
+          wrong(
+              "says that a word is its own",
+              WrongWords.UnderTheWrongName::new,
+              "aWordNeedsNoHandshakeAndNamesItsSpeaker"),
+          wrong("tells a word to anybody", WrongWords.TellsAnybody::new, "aWordForNoPeerIsDropped"),
+          wrong("carries short words only", WrongWords.ShortOnly::new, "theLongestWordPasses"),
+          wrong(
+              "puts words behind entries",
+              WrongWords.BehindEntries::new,
+              "aWordDoesNotWaitBehindEntries"),
           wrong(
               "lets all wait",
               WrongMessages.LetsAllWait::new,

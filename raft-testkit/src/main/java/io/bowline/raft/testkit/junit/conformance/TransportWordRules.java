@@ -1,0 +1,80 @@
+package io.bowline.raft.testkit.junit.conformance;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.transport.Transport;
+import java.io.IOException;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** Tests of {@link Transport#tell}; skipped for a transport that carries no words. */
+abstract class TransportWordRules extends TransportIdentityRules {
+  @Test
+  final void aWordNeedsNoHandshakeAndNamesItsSpeaker() throws IOException {
+    KitHost n1 = speaker();
+    KitHost n2 = start("n2");
+    n1.knows(n2);
+
+    untilHeard(n1, n2, word(100));
+
+    n2.told(KitHost.Told.Heard.class)
+        .forEach(one -> assertEquals(n1.id, one.from(), "whose it is"));
+  }
+
+  @Test
+  final void aWordForNoPeerIsDropped() throws IOException {
+    KitHost n1 = speaker();
+    KitHost n2 = start("n2").serves();
+    n1.knows(n2);
+    untilHeard(n1, n2, word(1));
+
+    assertFalse(n1.transport.tell(NodeId.of("n3"), word(2)), "a word for n3 was taken");
+  }
+
+  @Test
+  final void theLongestWordPasses() throws IOException {
+    KitHost n1 = speaker();
+    KitHost n2 = start("n2").serves();
+    n1.knows(n2);
+
+    untilHeard(n1, n2, word(Transport.MAX_WORD_BYTES));
+  }
+
+  @Test
+  final void aWordDoesNotWaitBehindEntries() throws IOException {
+    KitHost n1 = speaker();
+    KitHost n2 = start("n2").serves();
+    Cable cable = wire(n1, n2);
+    untilOpen(n1, n2);
+    cable.holdAfter(256 << 10);
+    assertTrue(n1.send(n2, append(n1, Entries.commands(1, 1, 1, 900_000))));
+
+    untilHeard(n1, n2, word(100));
+
+    cable.holdAfter(Long.MAX_VALUE);
+  }
+
+  private KitHost speaker() throws IOException {
+    KitHost n1 = start("n1").serves();
+    assumeTrue(n1.transport.carriesWords(), "it carries no words");
+    return n1;
+  }
+
+  private void untilHeard(KitHost from, KitHost to, Payload word) {
+    until("a word is taken", () -> from.transport.tell(to.id, word));
+    until(
+        "it arrives as it was said",
+        () -> to.told(KitHost.Told.Heard.class).stream().anyMatch(one -> one.word().equals(word)));
+  }
+
+  private static Payload word(int length) {
+    byte[] bytes = new byte[length];
+    new SplittableRandom(length).nextBytes(bytes);
+    return Payload.of(bytes);
+  }
+}
