@@ -41,10 +41,11 @@ final class NettyAcceptor extends ChannelInboundHandlerAdapter {
     try {
       Origins.Token token = lobby.origins.admit(address);
       SSLEngine engine = gate.answering();
+      NettyGuard guard = new NettyGuard(connection, gate, lobby, token, engine);
       if (engine != null) {
-        connection.pipeline().addLast(new SslHandler(engine, loops.handshakes));
+        connection.pipeline().addLast(guard.pace(), new SslHandler(engine, loops.handshakes));
       }
-      connection.pipeline().addLast(new NettyGuard(connection, gate, lobby, token, engine));
+      connection.pipeline().addLast(guard);
     } catch (Gate.Refused | RuntimeException refused) {
       connection.unsafe().closeForcibly(); // it has no thread yet
       lobby.warnings.warnInSum("refused a connection", address, Bounds.text(refused));

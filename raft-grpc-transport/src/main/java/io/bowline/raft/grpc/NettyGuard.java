@@ -149,6 +149,20 @@ final class NettyGuard extends ChannelDuplexHandler implements Visit.Wire {
     handOn(context, before);
   }
 
+  /** What stands before TLS. */
+  NettyPace pace() {
+    return new NettyPace(visit::hoards, this::rest, System::nanoTime);
+  }
+
+  private void rest(long nanos) {
+    ChannelHandlerContext context = channel.pipeline().context(this);
+    if (!rests && context != null) {
+      rests = true;
+      reads(!paused);
+      schedule(nanos, () -> goOn(context));
+    }
+  }
+
   private void goOn(ChannelHandlerContext context) {
     rests = false;
     openingSince = null;

@@ -27,6 +27,7 @@ final class Visit {
   private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(HELLO_SECONDS);
   private static final int BYTES_BEFORE_HELLO = 64 << 10;
   private static final int RESERVE_STREAMS = 16;
+  private static final long HOARD_BYTES = 8 << 20;
 
   /** The socket under it. */
   interface Wire {
@@ -110,6 +111,16 @@ final class Visit {
     if (!greeted && bytesBeforeHello > BYTES_BEFORE_HELLO) {
       close("over 64 KiB before a hello");
     }
+  }
+
+  /**
+   * Whether a client holds much that is not handed on. Not in a room that is over its budget: there
+   * it has five seconds to end a message.
+   */
+  boolean hoards() {
+    return room == lobby.clients
+        && holdings().receivedBytes() > HOARD_BYTES
+        && lobby.clients.received.get() <= lobby.budget.bytes();
   }
 
   // ---- streams
