@@ -38,8 +38,17 @@ import picocli.CommandLine.Option;
     description = "Attacks a cluster in each way, beside honest clients, and prints what it cost.")
 final class Strangers implements Callable<Integer> {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  /** The compilers yield: what an attack runs for the first time has them work for seconds. */
   private static final List<String> SERVERS =
-      List.of("-Xms256m", "-Xmx256m", "-XX:NativeMemoryTracking=summary");
+      List.of(
+          "-Xms256m",
+          "-Xmx256m",
+          "-XX:NativeMemoryTracking=summary",
+          "-XX:ThreadPriorityPolicy=1",
+          "-XX:CompilerThreadPriority=19",
+          "-XX:+DisplayVMOutputToStderr");
+
   private static final double MOST_TIMES = 2;
   private static final double LONG_SECONDS = 60;
   private static final int MOST_LINES = 30;
@@ -201,8 +210,8 @@ final class Strangers implements Callable<Integer> {
     }
     Report did = Report.parse(attacker.ask("rest", PATIENCE).orElseThrow());
     Wait.seconds(attack.end == Attack.End.LOAD ? 3 : 0); // until what it has left is worked off
-    if (!first.isEmpty()) { // a long attack meets more of the machine's moods than one short quiet
-      Histogram behind = watch(cluster, honest, 2 * seconds).latencies();
+    if (!first.isEmpty()) { // as long as the attack, or that meets more of the machine's moods
+      Histogram behind = watch(cluster, honest, LONG_SECONDS - seconds).latencies();
       quiet.latencies().add(behind);
     }
     row(attack.text, did, quiet, under, first);
