@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 /** One group as it must be, outside all hosts: its log, its leaders, and what callers were told. */
 final class Group {
   final GroupId id;
+
+  /** Of its members; while one moves, of both. */
   final List<Integer> slots;
 
   /** Of commands that any replica has applied, the hash behind each. */
@@ -37,7 +39,7 @@ final class Group {
   Group(Simulation simulation, GroupId id, List<Integer> slots) {
     this.simulation = simulation;
     this.id = id;
-    this.slots = List.copyOf(slots);
+    this.slots = new ArrayList<>(slots);
   }
 
   Membership initial() {

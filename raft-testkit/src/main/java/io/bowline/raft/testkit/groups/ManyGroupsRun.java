@@ -34,6 +34,7 @@ public final class ManyGroupsRun {
   private final Simulation simulation;
   private final World world;
   private final Callers callers;
+  private final Operator operator;
   private final Troubles troubles;
 
   /**
@@ -45,7 +46,8 @@ public final class ManyGroupsRun {
     this.simulation = new Simulation(seed, text);
     this.world = new World(simulation);
     this.callers = new Callers(world);
-    this.troubles = new Troubles(world);
+    this.operator = new Operator(world);
+    this.troubles = new Troubles(world, operator);
   }
 
   /** Whether a campaign has this world beside the other one for that seed: one in 32. */
@@ -68,10 +70,7 @@ public final class ManyGroupsRun {
     troubles.heal();
     simulation.run(Duration.ofSeconds(8)); // pauses end, and those that are down start
     world.moves.wholeSince = simulation.now();
-    await(
-        "GROUPS_SERVE",
-        60 * SECOND,
-        () -> troubles.isMakingOne() ? "an operator still waits" : null);
+    await("GROUPS_SERVE", 60 * SECOND, () -> operator.isBusy() ? "an operator still waits" : null);
     callers.stop();
     serveAll();
     simulation.runUntil(Math.max(simulation.now(), troubles.copiesUntil));

@@ -1,32 +1,26 @@
 package io.bowline.raft.testkit.groups;
 
-import io.bowline.raft.GroupAdmin;
-import io.bowline.raft.GroupsOutcome;
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.model.FoundingId;
-import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.network.NetworkRates;
 import io.bowline.raft.testkit.network.NetworkSettings;
-import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /** The faults of a world of many groups, one every second or two; each ends by itself. */
 final class Troubles {
   private static final long SECOND = 1_000_000_000L;
 
   private final World world;
+  private final Operator operator;
   private final Prng random;
   private boolean stopped;
 
   /** Copies of old messages may arrive until then, and end a rest. */
   long copiesUntil;
 
-  Troubles(World world) {
+  Troubles(World world, Operator operator) {
+    this.operator = operator;
     this.world = world;
     this.random = world.simulation.random("troubles");
   }
@@ -46,7 +40,7 @@ final class Troubles {
   }
 
   private void strike(Host host, long nanos) {
-    switch (random.nextInt(13)) {
+    switch (random.nextInt(15)) {
       case 0, 1 -> die(host, nanos);
       case 2 -> world.hosts.forEach(each -> die(each, random.nextLong(SECOND)));
       case 3, 4 -> arm(host, nanos);
@@ -60,7 +54,8 @@ final class Troubles {
       case 9 -> pause(host, nanos);
       case 10 -> closeOne(host, nanos);
       case 11 -> mishaps();
-      default -> destroyOne();
+      case 12 -> operator.destroyOne();
+      default -> operator.moveOne();
     }
   }
 
@@ -133,69 +128,6 @@ final class Troubles {
     rates.duplicates = rate;
     rates.stale = rate;
     rates.resets = rate / 20;
-  }
-
-  // ---- an operator destroys a group, and makes another one under its id
-
-  private void destroyOne() {
-    Group group = List.copyOf(world.groups.values()).get(random.nextInt(world.groups.size()));
-    FoundingId founding = group.founding;
-    boolean areFounded =
-        world.group(World.EVERYWHERE).founding != null
-            && world.hosts.stream().allMatch(host -> host.hasBootstrapped);
-    if (founding != null && areFounded && !group.id.equals(World.EVERYWHERE) && !isMakingOne()) {
-      group.isGoing = true;
-      List<NodeId> on = group.slots.stream().map(Names::id).toList();
-      insist(
-          admin -> admin.destroy(group.id, founding, on),
-          () -> world.after(5 * SECOND, "is made anew", () -> make(group)));
-    }
-  }
-
-  boolean isMakingOne() {
-    return world.groups.values().stream().anyMatch(group -> group.isGoing);
-  }
-
-  private void make(Group before) {
-    for (int slot : before.slots) {
-      Host.Running running = world.hosts.get(slot).running();
-      if (running != null
-          && running.directory != null
-          && running.directory.groups().contains(before.id)) {
-        throw world.simulation.failure(
-            "DESTROYED_STAYS", Names.id(slot) + " has " + before.id + " again");
-      }
-    }
-    Group next = new Group(world.simulation, before.id, before.slots);
-    next.isGoing = true;
-    world.groups.put(next.id, next);
-    insist(
-        admin -> admin.create(next.id, next.initial()),
-        () -> {
-          next.isGoing = false;
-          world.simulation.marks().hit(GroupMark.GROUP_MADE_ANEW);
-        });
-  }
-
-  /** One attempt after the other, each by whichever host runs, until all have done it. */
-  private void insist(
-      Function<GroupAdmin, CompletableFuture<GroupsOutcome<NodeId>>> wish, Runnable then) {
-    RaftNode<?, ?> node =
-        world.hosts.get(random.nextInt(world.hosts.size())).node(World.EVERYWHERE);
-    CompletableFuture<GroupsOutcome<NodeId>> outcome =
-        node == null
-            ? new CompletableFuture<>()
-            : wish.apply(node.admin().within(Duration.ofSeconds(1)).groups());
-    world.after(
-        3 * SECOND,
-        "the operator looks",
-        () -> {
-          if (outcome.isDone() && outcome.join().isDone()) {
-            then.run();
-          } else {
-            insist(wish, then);
-          }
-        });
   }
 
   /** Everything is whole, or will be in some seconds. */

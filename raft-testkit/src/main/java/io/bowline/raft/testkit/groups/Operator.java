@@ -1,0 +1,173 @@
+package io.bowline.raft.testkit.groups;
+
+import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.GroupsOutcome;
+import io.bowline.raft.RaftAdmin;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Destroys a group and makes another one under its id, or moves a member to another host. One thing
+ * at a time, and each step again and again until it is done.
+ */
+final class Operator {
+  private static final long SECOND = 1_000_000_000L;
+
+  private final World world;
+  private final Prng random;
+  private boolean isBusy;
+
+  Operator(World world) {
+    this.world = world;
+    this.random = world.simulation.random("operator");
+  }
+
+  boolean isBusy() {
+    return isBusy;
+  }
+
+  void destroyOne() {
+    Group group = choose();
+    if (group != null) {
+      isBusy = true;
+      group.isGoing = true;
+      destroy(group, List.copyOf(group.slots), () -> make(group));
+    }
+  }
+
+  /** To a host that has no member of it. */
+  void moveOne() {
+    Group group = choose();
+    if (group != null && world.hosts.size() > group.slots.size()) {
+      List<Host> free = world.hosts.stream().filter(on -> !group.slots.contains(on.slot)).toList();
+      int from = any(group.slots);
+      int to = any(free).slot;
+      isBusy = true;
+      group.slots.add(to);
+      insist(admin -> admin.join(group.id, Names.id(to)), () -> replace(group, from, to));
+    }
+  }
+
+  private @Nullable Group choose() {
+    Group group = any(List.copyOf(world.groups.values()));
+    boolean areFounded =
+        group.founding != null
+            && world.group(World.EVERYWHERE).founding != null
+            && world.hosts.stream().allMatch(host -> host.hasBootstrapped);
+    return areFounded && !isBusy && !group.id.equals(World.EVERYWHERE) ? group : null;
+  }
+
+  private <T> T any(List<T> of) {
+    return of.get(random.nextInt(of.size()));
+  }
+
+  private void replace(Group group, int from, int to) {
+    world.simulation.marks().hitIf(group.rests, GroupMark.CHANGE_OF_A_GROUP_AT_REST);
+    this.<MembershipOutcome>repeat(
+        () -> {
+          List<Integer> leaders = world.leaders(group);
+          RaftAdmin admin = leaders.isEmpty() ? null : admin(any(leaders), group.id);
+          return admin == null
+              ? null
+              : admin.replace(Names.id(from), Names.id(to), Names.address(to));
+        },
+        MembershipOutcome.Done.class::isInstance,
+        () -> destroy(group, List.of(from), () -> moved(group, from)));
+  }
+
+  private void moved(Group group, Integer from) {
+    group.slots.remove(from);
+    isBusy = false;
+    world.simulation.marks().hit(GroupMark.MEMBER_MOVED_TO_ANOTHER_HOST);
+  }
+
+  /** Often one of those hosts is started again behind it: only a start can bring it back. */
+  private void destroy(Group group, List<Integer> slots, Runnable then) {
+    FoundingId founding = Objects.requireNonNull(group.founding);
+    insist(
+        admin -> admin.destroy(group.id, founding, slots.stream().map(Names::id).toList()),
+        () -> {
+          Host host = world.hosts.get(any(slots));
+          if (random.nextBoolean() && host.running() != null) {
+            host.crash();
+            world.after(0, "starts", host::start);
+          }
+          world.after(
+              5 * SECOND,
+              "the operator goes on",
+              () -> {
+                slots.forEach(slot -> requireGone(group, slot));
+                then.run();
+              });
+        });
+  }
+
+  private void requireGone(Group group, int slot) {
+    Host.Running running = world.hosts.get(slot).running();
+    if (running != null
+        && running.directory != null
+        && running.directory.groups().contains(group.id)) {
+      throw world.simulation.failure(
+          "DESTROYED_STAYS", Names.id(slot) + " has " + group.id + " again");
+    }
+  }
+
+  private void make(Group before) {
+    Group next = new Group(world.simulation, before.id, before.slots);
+    next.isGoing = true;
+    world.groups.put(next.id, next);
+    insist(
+        admin -> admin.create(next.id, next.initial()),
+        () -> {
+          next.isGoing = false;
+          isBusy = false;
+          world.simulation.marks().hit(GroupMark.GROUP_MADE_ANEW);
+        });
+  }
+
+  /** Each attempt by whichever host runs, until all have done it. */
+  private void insist(
+      Function<GroupAdmin, CompletableFuture<GroupsOutcome<NodeId>>> wish, Runnable then) {
+    this.<GroupsOutcome<NodeId>>repeat(
+        () -> {
+          RaftAdmin admin = admin(any(world.hosts).slot, World.EVERYWHERE);
+          return admin == null ? null : wish.apply(admin.groups());
+        },
+        GroupsOutcome::isDone,
+        then);
+  }
+
+  private @Nullable RaftAdmin admin(int slot, GroupId group) {
+    RaftNode<?, ?> node = world.hosts.get(slot).node(group);
+    return node == null ? null : node.admin().within(Duration.ofSeconds(1));
+  }
+
+  /** An attempt is null if there is nobody to ask. */
+  private <T> void repeat(
+      Supplier<@Nullable CompletableFuture<T>> attempt, Predicate<T> isDone, Runnable then) {
+    CompletableFuture<T> outcome = attempt.get();
+    world.after(
+        3 * SECOND,
+        "the operator looks",
+        () -> {
+          if (outcome != null && outcome.isDone() && isDone.test(outcome.join())) {
+            then.run();
+          } else {
+            repeat(attempt, isDone, then);
+          }
+        });
+  }
+}
