@@ -65,6 +65,7 @@ class ArchitectureTest {
           RAFT + ".model",
           RAFT + ".storage",
           RAFT + ".storage.log",
+          RAFT + ".storage.shared",
           RAFT + ".storage.snapshot");
 
   @ArchTest

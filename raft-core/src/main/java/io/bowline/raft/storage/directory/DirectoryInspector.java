@@ -45,7 +45,7 @@ final class DirectoryInspector {
   }
 
   /** A shared lock for a moment: it needs no write, and is refused beside a holder's. */
-  private static void requireNotHeld(Path lock) throws StorageException {
+  static void requireNotHeld(Path lock) throws StorageException {
     try {
       if (FileDisk.isHeldHere(lock)) {
         throw held(lock); // to open and close it would drop the lock of this process

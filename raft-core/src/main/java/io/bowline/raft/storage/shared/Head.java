@@ -35,6 +35,7 @@ record Head(
   private static final String NEXT = "identity.tmp";
   private static final long MAGIC = 0x3154534f48574f42L; // "BOWHOST1"
   private static final int VERSION = 1;
+  private static final int MOST_BYTES = 1 << 20;
   private static final int NAMES = 56;
   private static final int NONCES = NAMES + 2 * Fields.NAME_BYTES;
 
@@ -69,10 +70,17 @@ record Head(
     WholeFile.publish(disk, directory.resolve(NEXT), directory.resolve(NAME));
   }
 
+  /** By the magic number alone. */
+  static boolean isIn(Disk disk, Path directory) throws IOException {
+    byte[] bytes = WholeFile.read(disk, directory.resolve(NAME), MOST_BYTES);
+    return bytes.length >= Long.BYTES
+        && ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getLong() == MAGIC;
+  }
+
   static Head read(Disk disk, Path directory) throws IOException {
     Path file = directory.resolve(NAME);
     ByteBuffer in =
-        ByteBuffer.wrap(WholeFile.read(disk, file, 1 << 20)).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer.wrap(WholeFile.read(disk, file, MOST_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
     int end = in.limit() - 4;
     if (end < NONCES || in.getLong(0) != MAGIC) {
       throw Segments.damage(

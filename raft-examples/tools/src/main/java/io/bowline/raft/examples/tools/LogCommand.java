@@ -7,6 +7,8 @@ import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.directory.HostLogInspector;
 import io.bowline.raft.storage.directory.LogInspector;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -113,6 +115,37 @@ final class LogCommand {
         });
   }
 
+  @Command(
+      description = {
+        "Reads all of a host directory as the next start does, and prints its groups, a line each;",
+        "or what is damaged, and the ways out."
+      })
+  int groups(@Parameters(paramLabel = "DIR", description = "A host directory.") Path directory) {
+    HostLogInspector found;
+    try {
+      found = new HostLogInspector(directory);
+    } catch (StorageException e) {
+      say(e);
+      return NOT_READ;
+    }
+    try {
+      found.read().forEach(this::print);
+      return WHOLE;
+    } catch (StorageException e) {
+      return refused(e);
+    }
+  }
+
+  private void print(StoredGroup group) {
+    Facts.of(group.identity())
+        .add("fenced", group.identity().fence() != null)
+        .add("term", group.ballot().term())
+        .add("first", group.log().before().index() + 1)
+        .add("last", group.log().last().index())
+        .add("bytes", group.bytes())
+        .printLine(json);
+  }
+
   private void print(EntryBatch.Cursor entry, boolean withPayload) {
     ByteBuffer payload = entry.payload();
     Facts facts =
@@ -147,9 +180,13 @@ final class LogCommand {
       look.at(log);
       return WHOLE;
     } catch (IOException e) {
-      say(e);
-      return NewerFormatException.caused(e) || isOfTheSystem(e) ? NOT_READ : DAMAGED;
+      return refused(e);
     }
+  }
+
+  private int refused(IOException e) {
+    say(e);
+    return NewerFormatException.caused(e) || isOfTheSystem(e) ? NOT_READ : DAMAGED;
   }
 
   /** A file that the system does not hand over may be whole. */
@@ -166,8 +203,20 @@ final class LogCommand {
     try {
       return new LogInspector(directory);
     } catch (StorageException e) {
-      say(e);
+      say(
+          isOfAHost(directory)
+              ? new StorageException(directory + " is a host directory: tools log groups reads it")
+              : e);
       return null;
+    }
+  }
+
+  private static boolean isOfAHost(Path directory) {
+    try {
+      var unused = new HostLogInspector(directory);
+      return true;
+    } catch (StorageException none) {
+      return false;
     }
   }
 
