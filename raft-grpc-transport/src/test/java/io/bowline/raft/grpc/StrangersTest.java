@@ -20,6 +20,7 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -141,6 +142,26 @@ class StrangersTest {
                 GrpcClientTransport.builder().tls(tls("test/client/shop")),
                 plain.transport.address()))
         .contains("it speaks plaintext");
+  }
+
+  @Test
+  void messagesSoLargeThatTheirSenderRestsAllArrive() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    GrpcClientTransport client =
+        clients(GrpcClientTransport.builder().tls(tls("test/client/shop")));
+    List<Told> all = List.of(new Told(), new Told(), new Told());
+    List<ClientTransport.Connection> streams =
+        all.stream().map(told -> client.connect(node.transport.address(), told)).toList();
+    await().until(() -> all.stream().allMatch(told -> told.opened));
+    Payload large = Payload.of(new byte[6 << 20]);
+
+    streams.forEach(
+        one -> one.send(List.of(new ClientRequest.Query(1, TestHost.GROUP, 1_000_000, large))));
+
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .failFast(() -> all.stream().anyMatch(told -> !told.closed.isEmpty()))
+        .until(() -> all.stream().noneMatch(told -> told.replies.isEmpty()));
   }
 
   @Test
