@@ -63,18 +63,20 @@ final class Holdings {
     return room.isOverUnsent(unsent.get());
   }
 
-  boolean isOverShare() {
-    return room.isOverReceived(received.get()) || isOverUnsent();
+  /** For a sweep of its room. */
+  Standstills.Seen seen() {
+    Standstills.Place place;
+    if (room.isOverReceived(received.get())) {
+      place = paused ? Standstills.Place.WAITS : Standstills.Place.HAS_TURN;
+    } else {
+      place = isOverUnsent() ? Standstills.Place.UNREAD : Standstills.Place.FREE;
+    }
+    return new Standstills.Seen(place, moves.get());
   }
 
   /** Something of it was handed on. */
   void moved() {
     moves.lazySet(moves.get() + 1);
-  }
-
-  /** The same as long as nothing is handed on. */
-  long mark() {
-    return moves.get();
   }
 
   long receivedBytes() {

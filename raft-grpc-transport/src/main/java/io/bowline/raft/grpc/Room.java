@@ -1,6 +1,5 @@
 package io.bowline.raft.grpc;
 
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -15,16 +14,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of a host's {@link TransportBudget} that one kind of connections holds: the clients', or
  * that of peers and operators. Over the budget of bytes, connections with more than an even share
- * are not read, but for one at a time, so that messages become whole; of those that have not moved
- * for five seconds one after the other is closed. Safe from any thread.
+ * are not read, but for one at a time, so that messages become whole; of those that stand still for
+ * five seconds ({@link Standstills}) one after the other is closed. Safe from any thread.
  */
 final class Room {
   private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final int STALLED_SWEEPS = 50;
-  private static final int LEAST_REQUESTS = 16;
 
-  /** A connection's mark, and for how many sweeps it has had it. */
-  private record Standstill(long mark, int sweeps) {}
+  private static final int LEAST_REQUESTS = 16;
 
   final AtomicLong received = new AtomicLong();
   final AtomicLong unsent = new AtomicLong();
@@ -46,7 +42,7 @@ final class Room {
   private final Set<Holdings> waiting = new LinkedHashSet<>();
 
   /** Of the timer's thread. */
-  private Map<Visit, Standstill> standing = Map.of();
+  private final Standstills<Visit> standstills = new Standstills<>();
 
   Room(TransportBudget budget, Timer timer) {
     this.budget = budget;
@@ -140,25 +136,14 @@ final class Room {
   /** It comes again while somebody finds the room over its budget. */
   private void sweep() {
     sweeps.set(false);
-    Map<Visit, Standstill> now = new HashMap<>();
+    Map<Visit, Standstills.Seen> all = new HashMap<>();
     for (Visit visit : visits) {
       Holdings holds = visit.holdings();
-      if (holds.isOverShare()) {
-        Standstill before = standing.get(visit);
-        long mark = holds.mark();
-        now.put(
-            visit,
-            new Standstill(
-                mark, before != null && before.mark() == mark ? before.sweeps() + 1 : 0));
-      }
+      all.put(visit, holds.seen());
       if (holds.isPaused()) {
         holds.lookAgain();
       }
     }
-    standing = now;
-    now.entrySet().stream()
-        .filter(one -> one.getValue().sweeps() >= STALLED_SWEEPS)
-        .max(Comparator.comparingInt(one -> one.getValue().sweeps()))
-        .ifPresent(longest -> longest.getKey().stalls());
+    standstills.sweep(all).ifPresent(Visit::stalls);
   }
 }

@@ -286,7 +286,7 @@ class FloodTest {
 
     await()
         .atMost(Duration.ofSeconds(30))
-        .failFast(() -> all.stream().anyMatch(told -> !told.closed.isEmpty()))
+        .failFast(() -> assertThat(all).flatMap(told -> told.closed).isEmpty())
         .until(() -> all.stream().noneMatch(told -> told.replies.isEmpty()));
   }
 
