@@ -3,10 +3,8 @@ package io.bowline.raft;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.runtime.NodeEnvironment;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -24,12 +22,8 @@ final class PacedOpening {
 
   private static final int AT_ONCE = 8;
 
-  /** So many may be without a leader; one counts for so long, for its peers may be down. */
+  /** So many may be without a leader. */
   private static final int MOST_ELECTING = 80;
-
-  private static final long ELECTING_NANOS = 4_000_000_000L;
-
-  private record Opened(GroupId group, long atNanos) {}
 
   private final RaftHost host;
   private final Function<GroupId, CompletableFuture<String>> opening;
@@ -39,7 +33,7 @@ final class PacedOpening {
 
   // Guarded by this.
   private final Deque<GroupId> waiting;
-  private final List<Opened> electing = new ArrayList<>();
+  private final Unsettled unsettled;
   private int begun;
 
   /** {@code opening} ends with the problem, which is empty if there is none. */
@@ -51,6 +45,7 @@ final class PacedOpening {
     this.host = host;
     this.opening = opening;
     this.progress = progress;
+    this.unsettled = new Unsettled(this::hasLeader, host.environment().nanoTime());
     this.waiting = new ArrayDeque<>(groups);
     groups.forEach(group -> problems.put(group, new CompletableFuture<>()));
   }
@@ -62,11 +57,12 @@ final class PacedOpening {
 
   private synchronized void tick() {
     long now = host.environment().nanoTime();
-    electing.removeIf(one -> now - one.atNanos() > ELECTING_NANOS || hasLeader(one.group()));
-    while (!waiting.isEmpty() && begun - ended.get() < AT_ONCE && electing.size() < MOST_ELECTING) {
+    int electing = unsettled.electing(now);
+    while (!waiting.isEmpty() && begun - ended.get() < AT_ONCE && electing < MOST_ELECTING) {
       GroupId group = waiting.remove();
       begun++;
-      electing.add(new Opened(group, now));
+      electing++;
+      unsettled.add(group, now);
       var unused = opening.apply(group).thenAccept(problem -> end(group, problem));
     }
     if (!waiting.isEmpty()) {

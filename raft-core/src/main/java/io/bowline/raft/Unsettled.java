@@ -1,0 +1,63 @@
+package io.bowline.raft;
+
+import io.bowline.raft.model.GroupId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * The groups that were opened lately, and how many of them look for a leader. One that loses its
+ * leader soon counts again: the hosts have more to do than they can. Not safe for several threads.
+ */
+final class Unsettled {
+  /** So long a group has had its leader before it is forgotten. */
+  static final long SETTLED_NANOS = 2_000_000_000L;
+
+  /** When for so long no group has found its first leader, their peers are down, and not busy. */
+  static final long PATIENCE_NANOS = 4_000_000_000L;
+
+  private static final class Opened {
+    final GroupId group;
+    long leaderlessNanos;
+    boolean hasHadLeader;
+
+    Opened(GroupId group, long nowNanos) {
+      this.group = group;
+      this.leaderlessNanos = nowNanos;
+    }
+  }
+
+  private final Predicate<GroupId> hasLeader;
+  private final List<Opened> groups = new ArrayList<>();
+  private long progressNanos;
+
+  Unsettled(Predicate<GroupId> hasLeader, long nowNanos) {
+    this.hasLeader = hasLeader;
+    this.progressNanos = nowNanos;
+  }
+
+  void add(GroupId group, long nowNanos) {
+    groups.add(new Opened(group, nowNanos));
+  }
+
+  /** Looks at each: how many have no leader, and are waited for. */
+  int electing(long nowNanos) {
+    int electing = 0;
+    for (Opened one : groups) {
+      if (!hasLeader.test(one.group)) {
+        one.leaderlessNanos = nowNanos;
+        electing++;
+      } else if (!one.hasHadLeader) {
+        one.hasHadLeader = true;
+        progressNanos = nowNanos;
+      }
+    }
+    if (nowNanos - progressNanos > PATIENCE_NANOS) {
+      groups.clear();
+      progressNanos = nowNanos;
+      return 0;
+    }
+    groups.removeIf(one -> nowNanos - one.leaderlessNanos > SETTLED_NANOS);
+    return electing;
+  }
+}
