@@ -76,8 +76,7 @@ class ArchitectureTest {
           RAFT + ".logging",
           RAFT + ".model",
           RAFT + ".storage",
-          RAFT + ".storage.snapshot",
-          RAFT + ".threads");
+          RAFT + ".storage.snapshot");
 
   @ArchTest
   static final ArchRule theWorkBetweenHostsKnowsNoNode =
@@ -118,7 +117,6 @@ class ArchitectureTest {
           RAFT + ".model",
           RAFT + ".storage",
           RAFT + ".storage.snapshot",
-          RAFT + ".threads",
           RAFT + ".transport");
 
   /** Inputs in, effects out: nothing of the world, no clock, and no random number of its own. */

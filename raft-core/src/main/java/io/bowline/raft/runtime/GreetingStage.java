@@ -73,7 +73,6 @@ final class GreetingStage extends Actor implements Handshakes {
   private final AtomicInteger waiting = new AtomicInteger();
   private final Complaints complaints = new Complaints();
   private @Nullable FoundingStatus told;
-  private boolean hasHeard; // in this turn
   private volatile boolean stopped;
   private volatile Runnable cancelWake = () -> {};
   private volatile Runnable cancelMinute = () -> {};
@@ -154,7 +153,7 @@ final class GreetingStage extends Actor implements Handshakes {
         () -> {
           waiting.decrementAndGet();
           greeter.said(link, word);
-          hasHeard = true;
+          tellFounding();
         });
   }
 
@@ -192,13 +191,9 @@ final class GreetingStage extends Actor implements Handshakes {
     for (int i = 0; i < TASKS_PER_TURN && !stopped; i++) {
       Runnable task = tasks.poll();
       if (task == null) {
-        break;
+        return;
       }
       task.run();
-    }
-    if (hasHeard && !stopped) {
-      hasHeard = false;
-      tellFounding();
     }
   }
 

@@ -47,7 +47,7 @@ final class LogProgress {
     }
     boolean writes = writer.hasWork();
     if (writes) {
-      writer.goOn();
+      writer.wake();
     }
     apply.applyTo(applicable, writes && !leads);
     if (durable != toldDurable) {

@@ -1,6 +1,5 @@
 package io.bowline.raft.grpc;
 
-import io.bowline.raft.threads.Burst;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
@@ -106,7 +105,7 @@ final class NettyGuard extends ChannelDuplexHandler implements Visit.Wire {
     if (rests) {
       held.add((ByteBuf) message);
     } else {
-      Burst.run(() -> scan(context, (ByteBuf) message));
+      scan(context, (ByteBuf) message);
     }
   }
 

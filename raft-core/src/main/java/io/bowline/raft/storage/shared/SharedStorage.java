@@ -140,11 +140,6 @@ final class SharedStorage implements RaftStorage {
   }
 
   @Override
-  public boolean onlyHandsOver() {
-    return true;
-  }
-
-  @Override
   public void saveBallot(Ballot ballot, Completion done) {
     identity.requireFounded();
     write(
@@ -199,7 +194,7 @@ final class SharedStorage implements RaftStorage {
 
   private void write(Write write) {
     if (!poison.refuses(write.done)) {
-      commit.writeLater(write);
+      commit.write(write);
     }
   }
 

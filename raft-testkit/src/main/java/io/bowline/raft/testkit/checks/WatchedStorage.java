@@ -177,11 +177,6 @@ public final class WatchedStorage implements RaftStorage {
   }
 
   @Override
-  public boolean onlyHandsOver() {
-    return storage.onlyHandsOver();
-  }
-
-  @Override
   public long logBytes() {
     return storage.logBytes();
   }
