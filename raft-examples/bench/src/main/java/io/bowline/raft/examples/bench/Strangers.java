@@ -90,7 +90,8 @@ final class Strangers implements Callable<Integer> {
       description = "Of each attack, and of the quiet before it.")
   double seconds;
 
-  @Option(names = "--prewarm", defaultValue = "45", description = "Seconds of each cluster.")
+  /** Compilers that yield take long: after 45 s the first attack still met their work. */
+  @Option(names = "--prewarm", defaultValue = "150", description = "Seconds of each cluster.")
   double prewarm;
 
   @Option(
