@@ -25,6 +25,8 @@ module io.bowline.raft {
   exports io.bowline.raft.logging to
       io.bowline.raft.grpc,
       io.bowline.raft.testkit;
+  exports io.bowline.raft.threads to
+      io.bowline.raft.grpc;
   exports io.bowline.raft.runtime to
       io.bowline.raft.testkit;
 

@@ -76,7 +76,8 @@ class ArchitectureTest {
           RAFT + ".logging",
           RAFT + ".model",
           RAFT + ".storage",
-          RAFT + ".storage.snapshot");
+          RAFT + ".storage.snapshot",
+          RAFT + ".threads");
 
   @ArchTest
   static final ArchRule theWorkBetweenHostsKnowsNoNode =
@@ -117,6 +118,7 @@ class ArchitectureTest {
           RAFT + ".model",
           RAFT + ".storage",
           RAFT + ".storage.snapshot",
+          RAFT + ".threads",
           RAFT + ".transport");
 
   /** Inputs in, effects out: nothing of the world, no clock, and no random number of its own. */

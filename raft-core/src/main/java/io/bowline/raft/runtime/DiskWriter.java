@@ -65,6 +65,7 @@ final class DiskWriter extends Actor {
 
   private final RaftStorage storage;
   private final Listener listener;
+  private final boolean borrows;
   private final NodeEnvironment environment;
   private final NodeMetrics metrics;
   private final Reminder idle;
@@ -96,6 +97,7 @@ final class DiskWriter extends Actor {
       Listener listener) {
     super(executor);
     this.storage = storage;
+    this.borrows = environment.lendsThreads() && storage.onlyHandsOver();
     this.environment = environment;
     this.idle = new Reminder(environment, idleNanos, this::wake);
     this.roomSearch = new Reminder(environment, SEEK_ROOM_NANOS, this::wake);
@@ -118,7 +120,7 @@ final class DiskWriter extends Actor {
     }
   }
 
-  /** From the raft stage, in the order of numbers; {@link #wake} follows at the end of its turn. */
+  /** From the raft stage, in the order of numbers; {@link #goOn} follows at the end of its turn. */
   void saveBallot(long write, Ballot ballot) {
     waiting.add(new Write(write, ballot, null, null));
   }
@@ -130,6 +132,19 @@ final class DiskWriter extends Actor {
   /** The log begins anew behind that snapshot. */
   void beginBehind(long write, SnapshotMeta snapshot) {
     waiting.add(new Write(write, null, null, snapshot));
+  }
+
+  /**
+   * Has it do what waits; from the raft stage or from a completion. Over a storage that only hands
+   * over it borrows that thread, but not to close: that may block, and only the raft stage asks for
+   * it.
+   */
+  void goOn() {
+    if (borrows && end == End.NOT_YET) {
+      wakeHere();
+    } else {
+      wake();
+    }
   }
 
   /** A hint for the next block header; only what is durable here (durability O5). */
@@ -297,7 +312,7 @@ final class DiskWriter extends Actor {
             listener.writeFailed(lastNumber, failure);
           }
           state = failure == null ? State.RESTING : State.FAILED;
-          wake();
+          goOn();
         });
   }
 

@@ -73,6 +73,7 @@ final class GreetingStage extends Actor implements Handshakes {
   private final AtomicInteger waiting = new AtomicInteger();
   private final Complaints complaints = new Complaints();
   private @Nullable FoundingStatus told;
+  private boolean hasHeard; // in this turn
   private volatile boolean stopped;
   private volatile Runnable cancelWake = () -> {};
   private volatile Runnable cancelMinute = () -> {};
@@ -153,7 +154,7 @@ final class GreetingStage extends Actor implements Handshakes {
         () -> {
           waiting.decrementAndGet();
           greeter.said(link, word);
-          tellFounding();
+          hasHeard = true;
         });
   }
 
@@ -191,9 +192,13 @@ final class GreetingStage extends Actor implements Handshakes {
     for (int i = 0; i < TASKS_PER_TURN && !stopped; i++) {
       Runnable task = tasks.poll();
       if (task == null) {
-        return;
+        break;
       }
       task.run();
+    }
+    if (hasHeard && !stopped) {
+      hasHeard = false;
+      tellFounding();
     }
   }
 

@@ -47,7 +47,7 @@ final class LogProgress {
     }
     boolean writes = writer.hasWork();
     if (writes) {
-      writer.wake();
+      writer.goOn();
     }
     apply.applyTo(applicable, writes && !leads);
     if (durable != toldDurable) {

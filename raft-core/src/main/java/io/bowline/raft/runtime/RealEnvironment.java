@@ -30,6 +30,9 @@ final class RealEnvironment implements NodeEnvironment {
   private static final int SPARE_CALLBACK_THREADS = 256;
   private static final long SPARE_SECONDS = 5;
 
+  /** So long a task waits behind one of the same burst, before it gets a thread of its own. */
+  private static final long RELIEF_NANOS = 2_000_000L;
+
   static {
     Rehearsal.play(); // once in a JVM whose time is real
   }
@@ -49,11 +52,13 @@ final class RealEnvironment implements NodeEnvironment {
   RealEnvironment(String name, @Nullable Executor callbacks, Disk disk) {
     this.callbacks = callbacks;
     this.disk = disk;
-    own.put(Stage.RAFT, new StageExecutor(name + "-raft", RAFT_THREADS));
+    own.put(Stage.RAFT, StageExecutor.ofShortTasks(name + "-raft", RAFT_THREADS, this::soon));
     own.put(Stage.LOG, new StageExecutor(name + "-log", LOG_THREADS));
-    own.put(Stage.APPLY, new StageExecutor(name + "-apply", APPLY_THREADS));
+    own.put(Stage.APPLY, StageExecutor.ofShortTasks(name + "-apply", APPLY_THREADS, this::soon));
     own.put(Stage.BACKGROUND, StageExecutor.occasional(name + "-background", BACKGROUND_THREADS));
-    own.put(Stage.CALLBACK, new StageExecutor(name + "-callback", CALLBACK_THREADS));
+    own.put(
+        Stage.CALLBACK,
+        StageExecutor.ofShortTasks(name + "-callback", CALLBACK_THREADS, this::soon));
     own.put(Stage.STATE, StageExecutor.occasional(name + "-state", STATE_THREADS));
     spare =
         new ThreadPoolExecutor(
@@ -65,6 +70,10 @@ final class RealEnvironment implements NodeEnvironment {
             daemons(name + "-spare-callback"));
     timers = new ScheduledThreadPoolExecutor(1, daemons(name + "-timer"));
     timers.setRemoveOnCancelPolicy(true);
+  }
+
+  private void soon(Runnable task) {
+    Runnable unused = schedule(nanoTime() + RELIEF_NANOS, task);
   }
 
   private static ThreadFactory daemons(String name) {

@@ -1,9 +1,11 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.threads.Burst;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -14,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * free, not what waits: no task waits while a thread that may be there is not, so a task that is
  * stuck costs its thread and nobody else; and one group has one thread. A sleeper is unparked, a
  * busy worker is not disturbed, and nobody is ever interrupted: that would close the log's channel.
+ * Within a {@link Burst} nobody is woken before its end.
  */
 final class StageExecutor implements Executor {
   private static final GuardedLog LOG = GuardedLog.of(StageExecutor.class);
@@ -26,6 +29,7 @@ final class StageExecutor implements Executor {
   private final int maxThreads;
   private final int staying;
   private final Consumer<Thread> start;
+  private final @Nullable Relief relief;
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
 
   /** Tasks that wait or run. */
@@ -45,15 +49,29 @@ final class StageExecutor implements Executor {
 
   /** Of a stage that no call waits for: none of its threads stays. */
   static StageExecutor occasional(String name, int maxThreads) {
-    return new StageExecutor(name, maxThreads, Thread::start, 0);
+    return new StageExecutor(name, maxThreads, Thread::start, 0, null);
+  }
+
+  /**
+   * Of a stage whose tasks are short as a rule: those of one {@link Burst} get one thread together,
+   * and another each time that {@code soon} has run its task and some still wait.
+   */
+  static StageExecutor ofShortTasks(String name, int maxThreads, Consumer<Runnable> soon) {
+    return new StageExecutor(name, maxThreads, Thread::start, 1, soon);
   }
 
   /** {@code start} throws where the process can have no more threads. */
   StageExecutor(String name, int maxThreads, Consumer<Thread> start) {
-    this(name, maxThreads, start, 1);
+    this(name, maxThreads, start, 1, null);
   }
 
-  private StageExecutor(String name, int maxThreads, Consumer<Thread> start, int staying) {
+  private StageExecutor(
+      String name,
+      int maxThreads,
+      Consumer<Thread> start,
+      int staying,
+      @Nullable Consumer<Runnable> soon) {
+    this.relief = soon == null ? null : new Relief(soon);
     this.staying = staying;
     this.start = start;
     this.name = name;
@@ -68,8 +86,44 @@ final class StageExecutor implements Executor {
     if (isGoingOn(task)) {
       return; // a sleeper would wake up for nothing: this thread looks into the queue next
     }
+    if (started == 0 || !Burst.putsOff(relief == null ? () -> engageOne(null) : relief)) {
+      engageOne(task);
+    }
+  }
+
+  private void engageOne(@Nullable Runnable task) {
     if (!lacksThreads() || !startWorker(task)) {
       wakeOne();
+    }
+  }
+
+  /** One more thread for all that waits, and soon another if that was not enough. */
+  private final class Relief implements Runnable {
+    private final Consumer<Runnable> soon;
+    private final AtomicBoolean looks = new AtomicBoolean();
+
+    Relief(Consumer<Runnable> soon) {
+      this.soon = soon;
+    }
+
+    @Override
+    public void run() {
+      if (queue.isEmpty()) {
+        return;
+      } else if (sleepers.get() != 0) {
+        wakeOne();
+      } else {
+        engageOne(null);
+      }
+      int awake = started - Integer.bitCount(sleepers.get());
+      if (engaged.get() > awake && looks.compareAndSet(false, true)) {
+        soon.accept(this::look);
+      }
+    }
+
+    private void look() {
+      looks.set(false);
+      run();
     }
   }
 

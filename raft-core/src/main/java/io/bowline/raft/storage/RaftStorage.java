@@ -148,6 +148,17 @@ public interface RaftStorage extends AutoCloseable {
     return 0;
   }
 
+  /**
+   * Whether {@link #saveBallot}, {@link #append}, {@link #beginBehind}, {@link #idle}, {@link
+   * #compact} and {@link #seekRoom} leave all that takes time to another thread. They are then
+   * called from the thread that has the work, still one at a time.
+   *
+   * @return the same at each call; false unless it is overridden
+   */
+  default boolean onlyHandsOver() {
+    return false;
+  }
+
   /** How many bytes more its disk takes; {@link Long#MAX_VALUE} if nobody knows. Any thread. */
   default long usableBytes() {
     return Long.MAX_VALUE;

@@ -1,4 +1,4 @@
-/** What a caller's thread must bring along. */
+/** What a caller's thread must bring along, and when one of ours wakes others. */
 @NullMarked
 package io.bowline.raft.threads;
 

@@ -27,11 +27,15 @@ class DiskWriterTest {
   private final ArrayDeque<Completion> open = new ArrayDeque<>();
   private @Nullable Error storageThrows;
   private boolean completesAtOnce;
+  private boolean onlyHandsOver;
   private RaftStorage.RoomListener room = lack -> {};
 
-  private final DiskWriter writer =
-      new DiskWriter(
-          storage(), environment(), executor::add, IDLE, NodeMetrics.NONE, new Recorder());
+  private DiskWriter writer = writer();
+
+  private DiskWriter writer() {
+    return new DiskWriter(
+        storage(), environment(), executor::add, IDLE, NodeMetrics.NONE, new Recorder());
+  }
 
   @AfterEach
   void close() {
@@ -57,6 +61,8 @@ class DiskWriterTest {
             (self, method, arguments) -> {
               if (method.getName().equals("logBytes")) {
                 return 0L; // a figure
+              } else if (method.getName().equals("onlyHandsOver")) {
+                return onlyHandsOver;
               }
               calls.add(method.getName());
               if (method.getName().equals("onRoom")) {
@@ -133,6 +139,25 @@ class DiskWriterTest {
     runAll();
     assertThat(writer.isStill()).isTrue();
     assertThat(calls).endsWith("close");
+  }
+
+  @Test
+  void aStorageThatOnlyHandsOverNeedsAThreadOfTheLogOnlyToClose() {
+    onlyHandsOver = true;
+    writer = writer();
+
+    writer.saveBallot(1, Ballot.NONE);
+    writer.saveBallot(2, Ballot.NONE);
+    writer.goOn();
+    open.remove().completed(null);
+    assertThat(executor).isEmpty();
+
+    writer.close(() -> heard.add("closed"));
+    open.remove().completed(null);
+    writer.goOn();
+    assertThat(heard).containsExactly("durable 1", "durable 2");
+    runAll();
+    assertThat(heard).endsWith("closed");
   }
 
   @Test

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.bowline.raft.threads.Burst;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
@@ -57,6 +60,51 @@ class StageExecutorTest {
       assertThat(whoRuns().join()).isNotNull();
     }
     assertThat(executor.threads()).isLessThanOrEqualTo(4);
+  }
+
+  @Test
+  void tasksOfABurstThatMayBlockGetAThreadEachAtItsEnd() {
+    awaitAsleep(whoRuns().join());
+    CountDownLatch last = new CountDownLatch(1);
+
+    Burst.run(
+        () -> {
+          executor.execute(this::waitForEver);
+          executor.execute(this::waitForEver);
+          executor.execute(last::countDown);
+          assertThat(executor.threads()).isOne();
+        });
+
+    await().until(() -> last.getCount() == 0);
+  }
+
+  @Test
+  void shortTasksOfABurstShareAThreadUntilOneIsStuck() throws InterruptedException {
+    BlockingQueue<Runnable> looks = new LinkedBlockingQueue<>();
+    StageExecutor thrifty = StageExecutor.ofShortTasks("short", 4, looks::add);
+    CompletableFuture<Thread> first = new CompletableFuture<>();
+    thrifty.execute(() -> first.complete(Thread.currentThread()));
+    awaitAsleep(first.orTimeout(20, SECONDS).join());
+    Semaphore begun = new Semaphore(0);
+
+    Burst.run(
+        () -> {
+          for (int i = 0; i < 4; i++) {
+            thrifty.execute(
+                () -> {
+                  begun.release();
+                  waitForEver();
+                });
+          }
+        });
+
+    for (int threads = 1; threads < 4; threads++) {
+      assertThat(thrifty.threads()).isEqualTo(threads);
+      looks.remove().run();
+    }
+
+    assertThat(begun.tryAcquire(4, 20, SECONDS)).isTrue();
+    thrifty.close();
   }
 
   @Test

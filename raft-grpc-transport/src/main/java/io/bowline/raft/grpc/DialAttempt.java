@@ -3,6 +3,7 @@ package io.bowline.raft.grpc;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.threads.Burst;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
 import io.grpc.Attributes;
@@ -89,7 +90,7 @@ final class DialAttempt extends PeerStream {
         if (kind == ConnectionKind.CONTROL) {
           heardNanos = System.nanoTime();
         }
-        receive(bytes);
+        Burst.run(() -> receive(bytes));
       }
 
       @Override

@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc;
 
+import io.bowline.raft.threads.Burst;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
@@ -105,7 +106,7 @@ final class NettyGuard extends ChannelDuplexHandler implements Visit.Wire {
     if (rests) {
       held.add((ByteBuf) message);
     } else {
-      scan(context, (ByteBuf) message);
+      Burst.run(() -> scan(context, (ByteBuf) message));
     }
   }
 

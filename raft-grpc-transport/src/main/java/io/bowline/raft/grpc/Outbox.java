@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc;
 
+import io.bowline.raft.threads.Burst;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,9 @@ final class Outbox<T> {
    * 64 requests outstanding that came one by one: 3 to 4 times as many as by the default of 32 KiB.
    */
   static final int READY_BYTES = 1;
+
+  /** Less than this waits for the end of the {@link Burst} in which it is offered. */
+  private static final int BURST_BYTES = 64 << 10;
 
   /** Where it leaves; called by one thread at a time. */
   interface Exit<T> {
@@ -43,6 +47,7 @@ final class Outbox<T> {
   private final ToLongFunction<? super T> byteLength;
   private final Exit<T> exit;
   private final ArrayDeque<T> queue = new ArrayDeque<>();
+  private final Runnable drain = this::drain;
   private long queuedBytes;
   private boolean refused;
   private boolean draining;
@@ -72,6 +77,7 @@ final class Outbox<T> {
   /** Queues all of them or none, and sends what can be sent; false, if it is closed or full. */
   boolean offerAll(List<? extends T> items) {
     long bytes = byteLength(items);
+    boolean isLittle;
     synchronized (queue) {
       if (closed || ending != null) {
         return false;
@@ -82,8 +88,11 @@ final class Outbox<T> {
       }
       queue.addAll(items);
       queuedBytes += bytes;
+      isLittle = queuedBytes < BURST_BYTES;
     }
-    drain();
+    if (!isLittle || !Burst.putsOff(drain)) {
+      drain();
+    }
     return true;
   }
 

@@ -2,6 +2,7 @@ package io.bowline.raft.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.threads.Burst;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -56,6 +57,21 @@ class OutboxTest {
       assertThat(box.offer("after")).as("taken after %s", thrown).isFalse();
       assertThat(box.abandon(() -> {})).as("there is something left to end").isFalse();
     }
+  }
+
+  @Test
+  void littleWaitsForTheEndOfABurstAndMuchDoesNot() {
+    Outbox<String> box = new Outbox<>(1 << 20, 1 << 20, String::length, exit);
+    Burst.run(
+        () -> {
+          box.offer("little");
+          assertThat(exit.sent).isEmpty();
+          box.offer("x".repeat(100_000));
+          assertThat(exit.sent).hasSize(2);
+          box.offer("last");
+        });
+
+    assertThat(exit.sent).hasSize(3).endsWith("last");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.bowline.raft.storage.shared;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.threads.Burst;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +39,7 @@ final class GroupCommit {
   private final OpenSegment segment;
   private final Executor executor;
   private final Listener listener;
+  private final Runnable flush = this::flush;
 
   /** Held over a force that blocks: of two forces at once only one would hear of an error. */
   private final ReentrantLock lock = new ReentrantLock(true);
@@ -79,15 +81,7 @@ final class GroupCommit {
 
   // ---- for callers that are told
 
-  /** By the log stage, whose thread writes it at once if no other does. */
-  void write(Write write) {
-    waiting.add(write);
-    if (flushes.compareAndSet(false, true)) {
-      flush();
-    }
-  }
-
-  /** By a thread that must not wait for the disk. */
+  /** Never waits for the disk. */
   void writeLater(Write write) {
     waiting.add(write);
     seekRoom();
@@ -96,7 +90,12 @@ final class GroupCommit {
   /** Also if nothing waits, so that a lack ends. */
   void seekRoom() {
     if (flushes.compareAndSet(false, true)) {
-      executor.execute(this::flush);
+      try {
+        executor.execute(flush);
+      } catch (RuntimeException | Error refused) { // the next write asks again
+        flushes.set(false);
+        throw refused;
+      }
     }
   }
 
@@ -132,17 +131,27 @@ final class GroupCommit {
     }
   }
 
-  /** The disk gets its next block before the groups hear of this one. */
+  /**
+   * The groups hear of this block first: what they write then is in the next one, by the same
+   * thread.
+   */
   private void goOn() {
-    flushes.set(false);
-    if (lack == null && (wantsProof || !waiting.isEmpty())) {
-      seekRoom();
+    try {
+      tell();
+      listener.written();
+    } finally {
+      flushes.set(false);
+      if (lack == null && (wantsProof || !waiting.isEmpty())) {
+        seekRoom();
+      }
     }
-    tell();
-    listener.written();
   }
 
   private void tell() {
+    Burst.run(this::tellEach);
+  }
+
+  private void tellEach() {
     for (Write write = ended.poll(); write != null; write = ended.poll()) {
       write.done.completed(write.failure);
     }

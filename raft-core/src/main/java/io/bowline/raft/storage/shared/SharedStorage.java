@@ -140,6 +140,11 @@ final class SharedStorage implements RaftStorage {
   }
 
   @Override
+  public boolean onlyHandsOver() {
+    return true;
+  }
+
+  @Override
   public void saveBallot(Ballot ballot, Completion done) {
     identity.requireFounded();
     write(
@@ -194,7 +199,7 @@ final class SharedStorage implements RaftStorage {
 
   private void write(Write write) {
     if (!poison.refuses(write.done)) {
-      commit.write(write);
+      commit.writeLater(write);
     }
   }
 

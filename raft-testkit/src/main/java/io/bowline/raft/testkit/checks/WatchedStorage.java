@@ -177,6 +177,11 @@ public final class WatchedStorage implements RaftStorage {
   }
 
   @Override
+  public boolean onlyHandsOver() {
+    return storage.onlyHandsOver();
+  }
+
+  @Override
   public long logBytes() {
     return storage.logBytes();
   }

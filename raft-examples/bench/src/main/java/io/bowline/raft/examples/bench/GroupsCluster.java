@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Three server processes with many groups, and a client for each group. */
 final class GroupsCluster implements AutoCloseable {
@@ -29,7 +30,7 @@ final class GroupsCluster implements AutoCloseable {
   private final Map<Integer, RaftClient<byte[], Long>> clients = new TreeMap<>();
 
   /** On fresh directories; nothing is started yet. */
-  GroupsCluster(Path directory, int groups, boolean isShared, boolean isBalanced)
+  GroupsCluster(Path directory, int groups, boolean isShared, boolean isBalanced, List<String> jvm)
       throws IOException {
     LocalCluster.wipe(directory);
     this.groups = groups;
@@ -47,7 +48,10 @@ final class GroupsCluster implements AutoCloseable {
                           isShared ? "shared" : "own",
                           isBalanced ? "balanced" : "left"));
               arguments.addAll(cluster.addresses());
-              return LocalCluster.java(List.of("-Xmx1g"), GroupsNode.class.getName(), arguments);
+              return LocalCluster.java(
+                  Stream.concat(Stream.of("-Xmx1g"), jvm.stream()).toList(),
+                  GroupsNode.class.getName(),
+                  arguments);
             });
   }
 

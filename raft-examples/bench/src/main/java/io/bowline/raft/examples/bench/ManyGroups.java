@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.HdrHistogram.Recorder;
 import picocli.CommandLine;
@@ -52,8 +53,17 @@ final class ManyGroups implements Callable<Integer> {
       description = "Seconds before idle groups are measured, and for which they are.")
   double rest;
 
-  @Option(names = "--prewarm", defaultValue = "40", description = "Seconds of each busy cluster.")
+  @Option(
+      names = "--prewarm",
+      defaultValue = "130",
+      description = "Seconds of each busy cluster: on two cores the compilers need so long.")
   double prewarm;
+
+  @Option(
+      names = "--jvm",
+      description = "A flag for the servers; may be repeated.",
+      showDefaultValue = CommandLine.Help.Visibility.NEVER)
+  List<String> jvm = List.of();
 
   private final Bounds bounds = new Bounds();
 
@@ -71,8 +81,13 @@ final class ManyGroups implements Callable<Integer> {
     return bounds.exitCode();
   }
 
+  private GroupsCluster cluster(String name, int groups, boolean isShared, boolean isBalanced)
+      throws IOException {
+    return new GroupsCluster(directory.resolve(name), groups, isShared, isBalanced, jvm);
+  }
+
   private void idle() throws IOException {
-    try (GroupsCluster cluster = new GroupsCluster(directory.resolve("idle"), 1_000, true, true)) {
+    try (GroupsCluster cluster = cluster("idle", 1_000, true, true)) {
       bounds.atMost("seconds until 1,000 groups are founded and serve", cluster.start(), 30);
       bounds.atMost(
           "elections and hand-overs for each group",
@@ -125,8 +140,8 @@ final class ManyGroups implements Callable<Integer> {
 
   /** One group has a directory of its own, as it would. */
   private void busy() throws IOException {
-    try (GroupsCluster many = new GroupsCluster(directory.resolve("many"), BUSY, true, false);
-        GroupsCluster one = new GroupsCluster(directory.resolve("one"), 1, false, false)) {
+    try (GroupsCluster many = cluster("many", BUSY, true, false);
+        GroupsCluster one = cluster("one", 1, false, false)) {
       for (GroupsCluster cluster : List.of(many, one)) {
         cluster.start();
         cluster.rate(cluster.groups, 32, OUTSTANDING, 0.6 * prewarm);
@@ -147,9 +162,9 @@ final class ManyGroups implements Callable<Integer> {
   }
 
   private void serial(GroupsCluster many, GroupsCluster one) throws IOException {
-    try (GroupsCluster apart = new GroupsCluster(directory.resolve("apart"), BUSY, false, false)) {
+    try (GroupsCluster apart = cluster("apart", BUSY, false, false)) {
       apart.start();
-      apart.rate(BUSY, 32, OUTSTANDING, prewarm / 3);
+      apart.rate(BUSY, 32, OUTSTANDING, prewarm / 10);
       List.of(many, one, apart).forEach(cluster -> cluster.askAll("slow"));
       for (int bytes : List.of(32, 1024)) {
         compare(
@@ -179,15 +194,13 @@ final class ManyGroups implements Callable<Integer> {
 
   private void hot(GroupsCluster cluster) {
     long elections = cluster.sum("elections");
+    p99BesideAHotOne(
+        cluster, (int) (prewarm / 5), new LongAdder()); // other branches, compiled anew
     p99OfOthers(cluster, 3);
     double quiet = p99OfOthers(cluster, 10);
-    ClosedLoop hot = new ClosedLoop(cluster.client(0), Cell.Op.WRITE, 32);
-    hot.start(OUTSTANDING);
-    p99OfOthers(cluster, 3);
-    long before = hot.committed.sum();
-    double beside = p99OfOthers(cluster, 10);
-    long rate = (hot.committed.sum() - before) / 10;
-    hot.drain(30);
+    LongAdder written = new LongAdder();
+    double beside = p99BesideAHotOne(cluster, 10, written);
+    long rate = written.sum() / 10;
     bounds.atMost(
         String.format(
             Locale.ROOT,
@@ -198,6 +211,17 @@ final class ManyGroups implements Callable<Integer> {
         beside / quiet,
         3);
     bounds.atMost("elections meanwhile", (double) (cluster.sum("elections") - elections), 0);
+  }
+
+  private static double p99BesideAHotOne(GroupsCluster cluster, int seconds, LongAdder written) {
+    ClosedLoop hot = new ClosedLoop(cluster.client(0), Cell.Op.WRITE, 32);
+    hot.start(OUTSTANDING);
+    p99OfOthers(cluster, 3);
+    long before = hot.committed.sum();
+    double p99 = p99OfOthers(cluster, seconds);
+    written.add(hot.committed.sum() - before);
+    hot.drain(30);
+    return p99;
   }
 
   /** In ms, of about 500 writes a second, to one group after the other. */
@@ -219,9 +243,9 @@ final class ManyGroups implements Callable<Integer> {
   }
 
   private void death() throws IOException {
-    try (GroupsCluster cluster = new GroupsCluster(directory.resolve("death"), 300, true, true)) {
+    try (GroupsCluster cluster = cluster("death", 300, true, true)) {
       cluster.start();
-      for (long end = System.nanoTime() + (long) (prewarm * 0.5e9); System.nanoTime() < end; ) {
+      for (long end = System.nanoTime() + (long) (prewarm * 0.15e9); System.nanoTime() < end; ) {
         cluster.writeToAll();
       }
       cluster.await("the leaders are even", cluster::isEven);
