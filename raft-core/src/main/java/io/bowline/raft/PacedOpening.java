@@ -23,7 +23,7 @@ final class PacedOpening {
   private static final int AT_ONCE = 8;
 
   /** So many may be without a leader. */
-  private static final int MOST_ELECTING = 80;
+  private static final int MOST_ELECTING = 32;
 
   private final RaftHost host;
   private final Function<GroupId, CompletableFuture<String>> opening;

@@ -16,6 +16,9 @@ final class Unsettled {
   /** When for so long no group has found its first leader, their peers are down, and not busy. */
   static final long PATIENCE_NANOS = 4_000_000_000L;
 
+  /** The same from then on, until one finds a leader. */
+  static final long ALONE_NANOS = 1_600_000_000L;
+
   private static final class Opened {
     final GroupId group;
     long leaderlessNanos;
@@ -30,6 +33,7 @@ final class Unsettled {
   private final Predicate<GroupId> hasLeader;
   private final List<Opened> groups = new ArrayList<>();
   private long progressNanos;
+  private long patienceNanos = PATIENCE_NANOS;
 
   Unsettled(Predicate<GroupId> hasLeader, long nowNanos) {
     this.hasLeader = hasLeader;
@@ -50,9 +54,11 @@ final class Unsettled {
       } else if (!one.hasHadLeader) {
         one.hasHadLeader = true;
         progressNanos = nowNanos;
+        patienceNanos = PATIENCE_NANOS;
       }
     }
-    if (nowNanos - progressNanos > PATIENCE_NANOS) {
+    if (nowNanos - progressNanos > patienceNanos) {
+      patienceNanos = ALONE_NANOS;
       groups.clear();
       progressNanos = nowNanos;
       return 0;

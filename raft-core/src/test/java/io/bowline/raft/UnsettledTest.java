@@ -42,6 +42,19 @@ class UnsettledTest {
   }
 
   @Test
+  void aHostThatIsAloneWaitsLessUntilAGroupFindsALeader() {
+    long now = Unsettled.PATIENCE_NANOS + 1;
+    assertThat(unsettled.electing(now)).isZero();
+    open(2);
+    assertThat(unsettled.electing(now += Unsettled.ALONE_NANOS)).isEqualTo(2);
+    assertThat(unsettled.electing(now += 1)).isZero();
+    open(2);
+    led.add(group(0));
+    assertThat(unsettled.electing(now)).isOne();
+    assertThat(unsettled.electing(now + Unsettled.PATIENCE_NANOS)).isOne();
+  }
+
+  @Test
   void oneThatLosesItsLeaderCountsAgainUnlessItHasSettled() {
     open(2);
     led.addAll(List.of(group(0), group(1)));

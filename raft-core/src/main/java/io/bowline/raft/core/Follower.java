@@ -22,7 +22,7 @@ final class Follower implements Role {
   private long leaderHeardAt;
   private long waitsSince;
 
-  /** When it would have campaigned in the term before. */
+  /** When it would have campaigned in the term before, or when the lot fell on it. */
   private long notAfter = NEVER;
 
   /** Its term or vote is not durable yet: until then it does not lose patience. */
@@ -326,6 +326,10 @@ final class Follower implements Role {
     }
   }
 
+  void waitsNoLonger() {
+    notAfter = state.now();
+  }
+
   /** It is that one's turn. */
   @Override
   public void preVoted(Peer candidate) {
@@ -367,7 +371,7 @@ final class Follower implements Role {
 
   /** §5.2; a node that is the only member has nobody to wait for. */
   private long patienceEnds() {
-    return isAlone() && mayCampaign()
+    return state.members.selfDecidesAlone() && mayCampaign()
         ? waitsSince
         : Math.min(notAfter, waitsSince + electionTimeout);
   }
@@ -381,10 +385,6 @@ final class Follower implements Role {
       return Candidate.inAHurry(state);
     }
     return mayCampaign() ? new Candidate(state) : new Follower(state, null);
-  }
-
-  private boolean isAlone() {
-    return state.members.selfDecidesAlone();
   }
 
   /**

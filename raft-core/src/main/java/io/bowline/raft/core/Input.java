@@ -115,6 +115,12 @@ public sealed interface Input {
   /** A member is not known to rest with it any more. */
   record Stir() implements Input {}
 
+  /**
+   * One of many groups starts. By {@code lot}, which all members have, one asks first (protocol
+   * 39).
+   */
+  record Lot(int lot) implements Input {}
+
   /** The deadline of the last {@link Effect.WakeAt} has passed. */
   record Wake() implements Input {}
 }

@@ -159,6 +159,14 @@ final class MembershipLog {
     return rank;
   }
 
+  /** Whether the lot falls on this node, among the voters of the highest priority. */
+  boolean fallsOnSelf(int lot) {
+    List<Member> voters = effective().members().stream().filter(one -> one.role().votes()).toList();
+    int highest = voters.stream().mapToInt(Member::priority).max().orElse(0);
+    List<Member> first = voters.stream().filter(one -> one.priority() == highest).toList();
+    return !first.isEmpty() && self.equals(first.get(Math.floorMod(lot, first.size())).peer());
+  }
+
   /** Whether two majorities have to agree. */
   boolean isJoint() {
     return isJoint;

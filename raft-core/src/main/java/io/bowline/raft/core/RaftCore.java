@@ -149,6 +149,8 @@ public final class RaftCore {
       role.heard(in);
     } else if (input instanceof Input.Stir) {
       role.stir(false);
+    } else if (input instanceof Input.Lot in) {
+      drawn(in.lot());
     } else if (input instanceof Input.CancelChange) {
       role.cancelChange();
     } else if (input instanceof Input.Met in) {
@@ -159,6 +161,17 @@ public final class RaftCore {
       become(new Follower(state, null));
     } else {
       throw new AssertionError("no rule for input " + input);
+    }
+  }
+
+  /** protocol 39. Without both guards each start would cost a leader that lives. */
+  private void drawn(int lot) {
+    if (state.config.preVote()
+        && state.config.checkQuorum()
+        && role instanceof Follower follower
+        && follower.leader() == null
+        && state.members.fallsOnSelf(lot)) {
+      follower.waitsNoLonger();
     }
   }
 

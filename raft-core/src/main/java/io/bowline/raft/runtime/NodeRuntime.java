@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.core.Input;
 import io.bowline.raft.core.RaftCore;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.founding.Founder;
@@ -203,6 +204,9 @@ public final class NodeRuntime {
     PeerFigures figures = new PeerFigures(shared.metrics, storage::bytesFrom);
     loop.task(() -> loop.begin(new RunningCore(core, stages.runner, figures, this::lastApplied)));
     loop.post(GreetingStageListener.toCore(self, own));
+    if (setup.core().mayRest()) {
+      loop.post(new Input.Lot(group.value().hashCode()));
+    }
   }
 
   /** How far the founding of the group is here. Any thread. */
