@@ -74,7 +74,9 @@ final class Operator {
     return of.get(random.nextInt(of.size()));
   }
 
+  /** At an index, for without one a wish that was done unbeknown is refused as a mistake. */
   private void replace(Group group, int from, int to) {
+    long[] read = {0};
     world.simulation.marks().hitIf(group.rests, GroupMark.CHANGE_OF_A_GROUP_AT_REST);
     this.<MembershipOutcome>repeat(
         () -> {
@@ -82,9 +84,14 @@ final class Operator {
           RaftAdmin admin = leaders.isEmpty() ? null : admin(any(leaders), group.id);
           return admin == null
               ? null
-              : admin.replace(Names.id(from), Names.id(to), Names.address(to));
+              : admin.at(read[0]).replace(Names.id(from), Names.id(to), Names.address(to));
         },
-        MembershipOutcome.Done.class::isInstance,
+        outcome -> {
+          if (outcome instanceof MembershipOutcome.Conflict conflict) {
+            read[0] = conflict.index();
+          }
+          return outcome instanceof MembershipOutcome.Done;
+        },
         () -> destroy(group, List.of(from), () -> moved(group, from)));
   }
 

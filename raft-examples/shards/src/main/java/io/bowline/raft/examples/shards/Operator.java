@@ -115,24 +115,27 @@ final class Operator implements AutoCloseable {
     }
   }
 
-  /** Of one host after the other, until the one that leads has done it. */
+  /**
+   * Of one host after the other, until the one that leads has done it. At an index, which a
+   * conflict tells: only so is a wish done that an earlier call has made true.
+   */
   private void change(String group, List<String> addresses, WishStep.Builder step)
       throws IOException, InterruptedException {
-    AdminRequest request =
-        AdminRequest.newBuilder()
-            .setGroup(group)
-            .setWithinMillis(PATIENCE.toMillis())
-            .setChange(Wish.newBuilder().addSteps(step))
-            .build();
+    Wish.Builder wish = Wish.newBuilder().addSteps(step).setAt(0);
+    AdminRequest.Builder asked =
+        AdminRequest.newBuilder().setGroup(group).setWithinMillis(PATIENCE.toMillis());
     List<String> all = Stream.concat(addresses.stream(), Stream.of(step.getAddress())).toList();
     String last = "";
     long end = System.nanoTime() + PATIENCE.toNanos();
     for (int turn = 0; System.nanoTime() - end < 0; turn++) {
       try {
+        AdminRequest request = asked.setChange(wish).build();
         AdminOutcome outcome =
             remote.ask(all.get(turn % all.size()), request, PATIENCE, progress -> {}).getOutcome();
         if (outcome.getKind() == AdminOutcome.Kind.DONE) {
           return;
+        } else if (outcome.getReason().equals("CONFLICT")) {
+          wish.setAt(outcome.getIndex());
         }
         last = outcome.getReason().equals("NOT_LEADER") ? last : outcome.getMessage();
       } catch (IOException down) {

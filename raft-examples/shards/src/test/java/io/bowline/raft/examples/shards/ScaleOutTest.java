@@ -156,6 +156,7 @@ class ScaleOutTest {
       operate("PUT", "/hosts/" + id, server.host.address());
     }
     operate("POST", "/shards/a", "n1 n4");
+    operate("POST", "/shards/a", "n1 n4"); // as if the answer were lost
     operate("POST", "/shards/b", "n2 n5");
     operate("PUT", "/shards/d", "n3 n4 n5");
   }
