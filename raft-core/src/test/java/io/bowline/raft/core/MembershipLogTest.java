@@ -53,6 +53,24 @@ class MembershipLogTest {
   }
 
   @Test
+  void theLotFallsOnEachVoterOfTheHighestPriorityInTurn() {
+    Peer learner = ScenarioWorld.peerOf(NodeId.of("n4"));
+    Membership members =
+        Membership.of(
+            member(N1).described(1, List.of()),
+            member(N2),
+            member(N3).described(1, List.of()),
+            member(learner).as(Member.Role.LEARNER).described(2, List.of()));
+
+    for (int lot = -4; lot < 4; lot++) {
+      int drawn = lot;
+      assertThat(Stream.of(N1, N2, N3, learner))
+          .filteredOn(self -> new MembershipLog(self, members, List.of()).fallsOnSelf(drawn))
+          .containsExactly(lot % 2 == 0 ? N1 : N3);
+    }
+  }
+
+  @Test
   void whoWasNamedAndIsNotAnyMoreIsRemovedWhenThatIsCommitted() {
     MembershipLog log = new MembershipLog(N1, at(0, N1, N2, N3).membership(), List.of());
     log.append(without(at(5, N1, N2), N3));

@@ -53,6 +53,11 @@ final class Group {
     return hashes.size();
   }
 
+  /** That were won. */
+  int elections() {
+    return leaders.size();
+  }
+
   long told() {
     return told;
   }

@@ -7,6 +7,7 @@ import java.util.List;
 /** The rare events of a world of many groups. */
 public enum GroupMark implements Mark {
   MANY_GROUPS_RAN,
+  LEADERS_BEFORE_A_TIMEOUT,
   CALL_TO_A_GROUP_AT_REST,
   LEADERSHIP_BALANCED,
   SHARED_SEGMENT_FREED,

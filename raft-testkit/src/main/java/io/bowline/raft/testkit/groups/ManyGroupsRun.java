@@ -66,7 +66,11 @@ public final class ManyGroupsRun {
     world.hosts.forEach(Host::start);
     callers.begin();
     troubles.begin();
-    simulation.run(Duration.ofSeconds(simulation.random("length").nextInt(10, 40)));
+    simulation.runUntil(SECOND / 2);
+    simulation
+        .marks()
+        .hitIf(elections() >= world.groups.size(), GroupMark.LEADERS_BEFORE_A_TIMEOUT);
+    simulation.runUntil(SECOND * simulation.random("length").nextInt(10, 40));
     troubles.heal();
     simulation.run(Duration.ofSeconds(8)); // pauses end, and those that are down start
     world.moves.wholeSince = simulation.now();
@@ -238,8 +242,27 @@ public final class ManyGroupsRun {
     simulation.marks().hit(GroupMark.REST_WITHOUT_A_MEMBER);
     world.moves.wholeSince = Long.MAX_VALUE;
     host.staysDown = false;
-    host.start();
+    startBesideLeaders(host);
     await("GROUPS_CATCH_UP", FAIL_OVER, () -> any(this::lagging));
+  }
+
+  /**
+   * protocol 39: it asks for votes where the lot falls on it, and only the balancer changes a
+   * leader.
+   */
+  private void startBesideLeaders(Host host) {
+    long elections = elections();
+    int moves = world.moves.count();
+    host.start();
+    simulation.runUntil(simulation.now() + 2 * SECOND);
+    require(
+        elections() - elections <= world.moves.count() - moves,
+        "START_KEEPS_LEADERS",
+        "the start of " + Names.id(host.slot) + " has cost a leader that lived");
+  }
+
+  private long elections() {
+    return world.groups.values().stream().mapToLong(Group::elections).sum();
   }
 
   private @Nullable String any(Function<Group, @Nullable String> problem) {

@@ -22,12 +22,18 @@ final class MoveChecks {
   private final Map<Integer, List<Decided>> decided = new TreeMap<>();
 
   private final Set<HostWord.Move> ended = new LinkedHashSet<>();
+  private int count;
 
   /** Since then no fault has cut a host off: all agree on who decides. */
   long wholeSince = Long.MAX_VALUE;
 
   MoveChecks(World world) {
     this.world = world;
+  }
+
+  /** Of the moves that were decided. */
+  int count() {
+    return count;
   }
 
   void started(int slot) {
@@ -44,6 +50,7 @@ final class MoveChecks {
       if (!own.contains(now)) { // it is told to each host
         check(slot, now, own);
         own.add(now);
+        count++;
         ended.remove(move);
       }
     }
