@@ -1,10 +1,13 @@
 package io.bowline.raft;
 
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.NodeEnvironment;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -45,7 +48,8 @@ final class PacedOpening {
     this.host = host;
     this.opening = opening;
     this.progress = progress;
-    this.unsettled = new Unsettled(this::hasLeader, host.environment().nanoTime());
+    this.unsettled =
+        new Unsettled(this::hasLeader, this::reachesQuorum, host.environment().nanoTime());
     this.waiting = new ArrayDeque<>(groups);
     groups.forEach(group -> problems.put(group, new CompletableFuture<>()));
   }
@@ -73,6 +77,26 @@ final class PacedOpening {
   private boolean hasLeader(GroupId group) {
     RaftNode<?, ?> node = host.groups.get(group);
     return node != null && node.leader() != null;
+  }
+
+  private boolean reachesQuorum(GroupId group) {
+    RaftNode<?, ?> node = host.groups.get(group);
+    if (node == null) {
+      return false;
+    }
+    List<Member> voters =
+        node.runtime().membership().members().stream().filter(one -> one.role().votes()).toList();
+    return 2 * voters.stream().filter(one -> answers(one.id(), node)).count() > voters.size();
+  }
+
+  /** Whether that host does, with or without the group. */
+  private boolean answers(NodeId other, RaftNode<?, ?> asker) {
+    try {
+      return other.equals(host.node()) || host.transport().isAnsweredBy(other);
+    } catch (RuntimeException | Error e) {
+      asker.runtime().threw("the transport", e);
+      return false;
+    }
   }
 
   private void end(GroupId group, String problem) {

@@ -13,11 +13,14 @@ final class Unsettled {
   /** So long a group has had its leader before it is forgotten. */
   static final long SETTLED_NANOS = 2_000_000_000L;
 
-  /** When for so long no group has found its first leader, their peers are down, and not busy. */
+  /** When for so long no group has found its first leader or a quorum, their peers are down. */
   static final long PATIENCE_NANOS = 4_000_000_000L;
 
   /** The same from then on, until one finds a leader. */
   static final long ALONE_NANOS = 1_600_000_000L;
+
+  /** The same where a quorum of hosts answers: they are busy, or do not have these groups. */
+  static final long BUSY_NANOS = 20_000_000_000L;
 
   private static final class Opened {
     final GroupId group;
@@ -31,11 +34,13 @@ final class Unsettled {
   }
 
   private final Predicate<GroupId> hasLeader;
+  private final Predicate<GroupId> reachesQuorum;
   private final List<Opened> groups = new ArrayList<>();
   private long progressNanos;
   private long patienceNanos = PATIENCE_NANOS;
 
-  Unsettled(Predicate<GroupId> hasLeader, long nowNanos) {
+  Unsettled(Predicate<GroupId> hasLeader, Predicate<GroupId> reachesQuorum, long nowNanos) {
+    this.reachesQuorum = reachesQuorum;
     this.hasLeader = hasLeader;
     this.progressNanos = nowNanos;
   }
@@ -51,6 +56,9 @@ final class Unsettled {
       if (!hasLeader.test(one.group)) {
         one.leaderlessNanos = nowNanos;
         electing++;
+        if (patienceNanos < BUSY_NANOS && reachesQuorum.test(one.group)) {
+          patienceNanos = BUSY_NANOS;
+        }
       } else if (!one.hasHadLeader) {
         one.hasHadLeader = true;
         progressNanos = nowNanos;

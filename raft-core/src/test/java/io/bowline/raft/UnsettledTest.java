@@ -13,7 +13,8 @@ class UnsettledTest {
   private static final long SECOND = 1_000_000_000L;
 
   private final Set<GroupId> led = new HashSet<>();
-  private final Unsettled unsettled = new Unsettled(led::contains, 0);
+  private final Set<GroupId> reached = new HashSet<>();
+  private final Unsettled unsettled = new Unsettled(led::contains, reached::contains, 0);
 
   private static GroupId group(int number) {
     return GroupId.of("g" + number);
@@ -39,6 +40,17 @@ class UnsettledTest {
 
     assertThat(unsettled.electing(Unsettled.PATIENCE_NANOS)).isEqualTo(10);
     assertThat(unsettled.electing(Unsettled.PATIENCE_NANOS + 1)).isZero();
+  }
+
+  @Test
+  void groupsWhosePeersAreBusyAreWaitedForEvenIfTheyFallSilentAgain() {
+    open(10);
+    reached.add(group(7));
+    assertThat(unsettled.electing(SECOND)).isEqualTo(10);
+    reached.clear();
+
+    assertThat(unsettled.electing(Unsettled.BUSY_NANOS)).isEqualTo(10);
+    assertThat(unsettled.electing(Unsettled.BUSY_NANOS + 1)).isZero();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.bowline.raft.model;
 
+import java.util.HexFormat;
 import java.util.random.RandomGenerator;
 
 /** 128 random bits drawn when a directory is made: the same node on a new disk is another one. */
@@ -20,6 +21,6 @@ public record Incarnation(long high, long low) {
 
   @Override
   public String toString() {
-    return String.format(java.util.Locale.ROOT, "%016x%016x", high, low);
+    return HexFormat.of().toHexDigits(high) + HexFormat.of().toHexDigits(low);
   }
 }

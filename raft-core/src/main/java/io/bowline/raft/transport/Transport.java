@@ -68,7 +68,8 @@ public interface Transport extends AutoCloseable {
 
   /**
    * Whether that peer has lately answered anything on the connection for votes and heartbeats that
-   * this host has dialled. If so, one group that gets no answer does not {@link #reset} it for all.
+   * this host has dialled. If so, one group that gets no answer does not {@link #reset} it for all,
+   * and a start of many groups waits for that peer.
    */
   default boolean isAnsweredBy(NodeId peer) {
     return false;
