@@ -23,8 +23,10 @@ final class Candidate implements Role {
   /** The leader has asked for this election: no pre-vote, and who hears that leader votes too. */
   private final boolean isSuccessor;
 
+  private final boolean hurries;
+
   /** A question that was not answered is asked again after so long. */
-  private final long askAgainAfter;
+  private long askAgainAfter;
 
   /** In a hurry it gives way to another candidate, once: until then no pre-vote counts. */
   private boolean mayGiveWay;
@@ -59,9 +61,13 @@ final class Candidate implements Role {
     this.state = state;
     this.isSuccessor = isSuccessor;
     this.mayGiveWay = hurries;
-    this.askAgainAfter = hurries ? state.config.turnNanos() : state.config.heartbeatNanos();
+    this.hurries = hurries;
     this.electionTimeout = state.drawElectionTimeout() / (hurries ? 4 : 1);
-    this.deadline = state.now() + electionTimeout;
+    this.deadline = patienceEnds();
+  }
+
+  private long patienceEnds() {
+    return state.now() + electionTimeout + (hurries ? 0 : state.backoff.extraNanos(state.now()));
   }
 
   @Override
@@ -95,6 +101,9 @@ final class Candidate implements Role {
 
   private void askForVotes() {
     asksForVotes = true;
+    if (!isSuccessor) {
+      state.backoff.election();
+    }
     state.enterTerm(state.term() + 1);
     state.current().voteFor(state.selfPeer());
     state.tell(name(), leader());
@@ -108,6 +117,7 @@ final class Candidate implements Role {
 
   private void newRound() {
     votes = new byte[state.members.effective().members().size()];
+    askAgainAfter = hurries ? state.config.turnNanos() : state.config.heartbeatNanos();
   }
 
   // ---- asking
@@ -156,6 +166,7 @@ final class Candidate implements Role {
       return new Candidate(state);
     }
     if (state.now() >= askAgainAt) {
+      askAgainAfter = hurries ? askAgainAfter : state.backoff.after(askAgainAfter);
       askAll();
     }
     return this;
@@ -211,7 +222,7 @@ final class Candidate implements Role {
     ownVoteIsDurable = true;
     record(state.selfPeer(), true);
     long ballotTook = Math.min(state.now() - votedAt, 2 * state.config.electionTimeoutNanos());
-    deadline = state.now() + electionTimeout + ballotTook;
+    deadline = patienceEnds() + ballotTook;
     askAgainAt = state.now() + state.config.heartbeatNanos();
     return count();
   }

@@ -36,6 +36,7 @@ final class CoreState {
   final ReplicationNumbers replications = new ReplicationNumbers();
   final Promise promise = new Promise(this);
   final HandOver handOver = new HandOver(this);
+  final Backoff backoff = new Backoff(this);
   private final Peer self;
   private final RandomGenerator random;
 

@@ -373,7 +373,7 @@ final class Follower implements Role {
   private long patienceEnds() {
     return state.members.selfDecidesAlone() && mayCampaign()
         ? waitsSince
-        : Math.min(notAfter, waitsSince + electionTimeout);
+        : Math.min(notAfter, waitsSince + electionTimeout + state.backoff.extraNanos(waitsSince));
   }
 
   @Override

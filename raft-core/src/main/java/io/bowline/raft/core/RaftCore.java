@@ -217,6 +217,9 @@ public final class RaftCore {
       return;
     }
     if (message.term() > state.term()) { // all servers, §5.1
+      if (message instanceof Message.RequestVote ask && !ask.transfer()) {
+        state.backoff.election();
+      }
       enterTerm(message.term(), MessageGuard.speaksAsLeader(message) ? sender : null);
     }
     if (message.term() < state.term()) { // receivers' first rule, §5.1

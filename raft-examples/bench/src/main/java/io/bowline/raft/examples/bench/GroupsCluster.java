@@ -58,7 +58,11 @@ final class GroupsCluster implements AutoCloseable {
   /** All at once; the seconds until each group serves on each of them. */
   double start() throws IOException {
     nodes.startAll();
-    return await("all groups serve", () -> sum("serving") == (long) SIZE * groups);
+    return await("all groups serve", this::servesAll);
+  }
+
+  boolean servesAll() {
+    return sum("serving") == (long) SIZE * groups;
   }
 
   /** The seconds until that holds. */

@@ -10,6 +10,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.HdrHistogram.Recorder;
 import picocli.CommandLine;
@@ -109,7 +110,23 @@ final class ManyGroups implements Callable<Integer> {
           "elections and hand-overs for each group",
           (double) cluster.sum("elections") / cluster.groups,
           1.5);
+      standStill(cluster);
     }
+  }
+
+  /** All groups lose their leaders at once. */
+  private void standStill(GroupsCluster cluster) throws IOException {
+    long elections = cluster.sum("elections");
+    IntStream.range(0, GroupsCluster.SIZE).forEach(number -> cluster.nodes.process(number).pause());
+    Wait.seconds(3);
+    IntStream.range(0, GroupsCluster.SIZE)
+        .forEach(number -> cluster.nodes.process(number).resume());
+    bounds.atMost(
+        "seconds until all serve after all hosts have stood still for 3 s",
+        cluster.await(
+            "they have elected again",
+            () -> cluster.sum("elections") > elections + cluster.groups / 2 && cluster.servesAll()),
+        30);
   }
 
   private void costs(GroupsCluster cluster, int number, double cpuBefore) throws IOException {
