@@ -96,6 +96,9 @@ for round in range(1, most + 1):
             for cluster in clusters if (round + window) % 2 else reversed(clusters):
                 found[cluster.name].append(cluster.measure(cell))
         rates[cell].append({name: statistics.median(each) for name, each in found.items()})
+        for name, rate in rates[cell][-1].items():
+            if not rate:
+                sys.exit(f'the cluster of {name} serves nothing in {cell}; is the disk full? See {work}/{name}-data/*.log')
         print(f'  {cell} ' + ' '.join(f'{math.exp(logs_of(cell, commit)[-1]):.2f}' for commit in commits),
               file=sys.stderr, flush=True)
     for cluster in clusters:
