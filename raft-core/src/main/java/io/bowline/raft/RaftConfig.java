@@ -8,7 +8,8 @@ import java.time.Duration;
  * A node's own settings: none of them changes what apply does, and members may differ.
  *
  * @param heartbeatInterval between heartbeats of a leader (thesis §3.4); 1 ms to 1 min
- * @param electionTimeout t: a follower that hears no leader campaigns after [t, 2t); at least 3
+ * @param electionTimeout t: a follower that hears no leader campaigns after [t, 2t), or up to 16t
+ *     in a group that may rest and has elected several times in a row (protocol 40); at least 3
  *     heartbeats
  * @param proposalTimeout the one deadline of a call; 1 ms to 1 h
  * @param maxCommandBytes a larger command is refused when proposed; 1 to 64 MiB less 64 bytes,

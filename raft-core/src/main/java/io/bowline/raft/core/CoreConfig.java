@@ -9,7 +9,7 @@ import io.bowline.raft.model.NodeId;
  * @param self this node
  * @param incarnation its own
  * @param heartbeatNanos between heartbeats of a leader
- * @param electionTimeoutNanos t: drawn from [t, 2t) each time
+ * @param electionTimeoutNanos t: drawn from [t, 2t) each time; protocol 40 may add to it
  * @param maxInflightBytes entries sent to one peer and not answered
  * @param maxInflightMessages AppendEntries sent to one peer and not answered
  * @param maxBatchBytes entries in one AppendEntries
