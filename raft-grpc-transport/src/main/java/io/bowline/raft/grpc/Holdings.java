@@ -14,6 +14,11 @@ final class Holdings {
   private final AtomicLong moves = new AtomicLong();
   private volatile boolean paused;
 
+  /**
+   * Its part of {@link Room#lent}; what it hands on pays that back first. The connection's thread.
+   */
+  private long borrowed;
+
   Holdings(Room room, Visit.Wire wire) {
     this.room = room;
     this.wire = wire;
@@ -23,6 +28,11 @@ final class Holdings {
   void received(long more) {
     room.received.addAndGet(more);
     received.addAndGet(more);
+    long lent = more < 0 || room.isTurnOf(this) ? Math.max(more, -borrowed) : 0;
+    if (lent != 0) {
+      borrowed += lent;
+      room.lent.addAndGet(lent);
+    }
     if (more < 0) {
       room.passTurn(this);
     }

@@ -25,6 +25,9 @@ final class Room {
   final AtomicLong received = new AtomicLong();
   final AtomicLong unsent = new AtomicLong();
 
+  /** The part of {@link #received} that came in turns. */
+  final AtomicLong lent = new AtomicLong();
+
   /** Streams with requests that are not answered. */
   final AtomicInteger busy = new AtomicInteger();
 
@@ -96,7 +99,14 @@ final class Room {
       waiting.add(of);
       return false;
     }
-    return its <= budget.bytes() && received.get() <= budget.bytes() + Bounds.INBOUND_BYTES;
+    // Shares are read whatever the room holds, and may add a whole budget to a full room: a turn
+    // has room for the largest message all the same, or none would become whole.
+    return its <= budget.bytes()
+        && Math.min(lent.get(), received.get() - budget.bytes()) <= Bounds.INBOUND_BYTES;
+  }
+
+  boolean isTurnOf(Holdings one) {
+    return turn == one;
   }
 
   /** If it has the turn. */

@@ -1,0 +1,116 @@
+package io.bowline.raft.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.logging.GuardedLog;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+
+/** Who is read in a room that is over its budget of bytes; the test is the thread of all. */
+class RoomTest {
+  private static final long MIB = 1 << 20;
+  private static final TransportBudget BUDGET = TransportBudget.defaults();
+
+  private final Timer timer = new Timer("closed");
+  private final Lobby lobby =
+      new Lobby(BUDGET, true, new RepeatedWarnings(GuardedLog.of(RoomTest.class), () -> 0), timer);
+  private final Queue<Runnable> tasks = new ArrayDeque<>();
+
+  /** A connection with one stream. */
+  private final class Sender implements Visit.Wire {
+    private final Inbound stream;
+    private boolean isRead = true;
+    private long sent;
+
+    Sender() throws Gate.Refused {
+      Visit visit = new Visit(lobby, lobby.origins.admit("127.0.0.1"), this);
+      stream =
+          Objects.requireNonNull(visit.open(lobby.clients, new Caller(Caller.Role.CLIENT, "c")));
+      assertThat(stream.greeted()).isTrue();
+    }
+
+    /** Frames, as long as it is read and has sent less. */
+    void sendUpTo(long bytes) {
+      for (; isRead && sent < bytes; sent += 16_384) {
+        stream.received(16_384);
+      }
+    }
+
+    /** So much of what it has sent was a whole message. */
+    void endMessage(long bytes) {
+      stream.received(-bytes);
+      while (!tasks.isEmpty()) {
+        tasks.remove().run();
+      }
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      tasks.add(task);
+    }
+
+    @Override
+    public Runnable schedule(long nanos, Runnable task) {
+      return () -> {};
+    }
+
+    @Override
+    public void reads(boolean on) {
+      isRead = on;
+    }
+
+    @Override
+    public void close() {
+      throw new AssertionError("closed");
+    }
+  }
+
+  private List<Sender> senders(int count) throws Gate.Refused {
+    timer.close(); // no sweep: nobody is closed to make room
+    List<Sender> all = new ArrayList<>();
+    while (all.size() < count) {
+      all.add(new Sender());
+    }
+    return all;
+  }
+
+  @Test
+  void theSharesOfTheOthersDoNotStopTheOneWhoseTurnItIs() throws Gate.Refused {
+    List<Sender> all = senders(40);
+    long message = 48 * MIB;
+    all.forEach(
+        sender ->
+            sender.sendUpTo(
+                sender == all.get(0) || sender == all.get(1) ? message - MIB : 2 * MIB));
+    assertThat(lobby.clients.received.get()).isGreaterThan(BUDGET.bytes() + Bounds.INBOUND_BYTES);
+
+    for (Sender sender : all) {
+      sender.sendUpTo(message);
+      assertThat(sender.sent).isEqualTo(message);
+      sender.endMessage(message);
+    }
+
+    assertThat(lobby.clients.received.get()).isZero();
+    assertThat(lobby.clients.lent.get()).isZero();
+  }
+
+  @Test
+  void thoseWhoPassTheTurnAroundWithShortMessagesAreBoundedInSum() throws Gate.Refused {
+    List<Sender> all = senders(40);
+    all.forEach(sender -> sender.sendUpTo(BUDGET.bytes() / 40));
+
+    for (int round = 0; round < 3; round++) {
+      for (Sender sender : all) {
+        sender.sendUpTo(60 * MIB);
+        sender.endMessage(8);
+      }
+    }
+
+    assertThat(lobby.clients.received.get())
+        .isBetween(BUDGET.bytes(), BUDGET.bytes() + Bounds.INBOUND_BYTES + 2 * MIB);
+  }
+}
