@@ -181,15 +181,35 @@ class SeamApplyTest {
     if (seam.startsWith("replies.")) {
       return duplicate(one, seam, bend);
     }
+    if (seam.equals("callback")) {
+      return calledBack(one, bend);
+    }
     one.machine.bend(seam, bend);
     if (seam.equals("StateMachine.query")) {
       return one.node.read("q");
     }
-    CompletableFuture<Outcome<Long>> call = onOwnThread(() -> one.node.propose("x"));
-    if (seam.equals("callback")) {
-      CompletableFuture<?> unused = call.thenRun(bend);
-    }
-    return call;
+    return onOwnThread(() -> one.node.propose("x"));
+  }
+
+  /**
+   * The callback must be run by the node. A future that is complete runs it on the thread that
+   * chains it, so apply waits for the chain; and a thread that waits for a future helps with its
+   * callbacks, so the test waits for another one.
+   */
+  private static CompletableFuture<Outcome<Long>> calledBack(OneNode one, Runnable bend) {
+    CompletableFuture<Void> chained = new CompletableFuture<>();
+    CompletableFuture<Outcome<Long>> told = new CompletableFuture<>();
+    one.machine.bend("apply x", chained::join);
+    CompletableFuture<?> unused =
+        one.node
+            .propose("x")
+            .thenAccept(
+                outcome -> {
+                  told.complete(outcome);
+                  bend.run();
+                });
+    chained.complete(null);
+    return told;
   }
 
   /** A caller of its own, for a codec may keep its thread. */

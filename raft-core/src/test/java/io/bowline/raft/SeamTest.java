@@ -233,6 +233,13 @@ class SeamTest {
     }
   }
 
+  /** An outcome that is there already calls back on the test's thread, which must not block. */
+  private void strikeCallbackBeside(Thread own) {
+    if (!Thread.currentThread().equals(own)) {
+      strike("Callback.run");
+    }
+  }
+
   private void block() {
     while (true) {
       try {
@@ -332,8 +339,9 @@ class SeamTest {
     harm = done;
     struck = row;
     List<CompletableFuture<?>> calls = new ArrayList<>();
+    Thread own = Thread.currentThread();
     for (int i = 0; i < 20; i++) {
-      calls.add(node.propose("x").whenComplete((o, e) -> strike("Callback.run")));
+      calls.add(node.propose("x").whenComplete((o, e) -> strikeCallbackBeside(own)));
       calls.add(node.read("x"));
     }
     calls.add(node.snapshot());
