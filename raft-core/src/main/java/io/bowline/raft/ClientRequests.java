@@ -206,11 +206,11 @@ final class ClientRequests<C, R> {
 
     @Override
     protected Answer run(long lastApplied) {
-      Refusal unread = replies.noRoom();
-      if (unread != null) {
-        return new Answer(() -> refused(unread), 0);
-      }
       try {
+        Refusal unread = replies.noRoom();
+        if (unread != null) {
+          return new Answer(() -> refused(unread), 0);
+        }
         R answer = adapter.query(adapter.commands().decode(query.view()));
         Payload encoded = Payload.of(adapter.encodeReply(answer));
         return new Answer(

@@ -15,7 +15,6 @@ import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.TransportHandler;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -98,7 +97,7 @@ final class HostHandler implements TransportHandler {
       }
       RaftNode<?, ?> node = host.groups.get(group);
       if (node == null) {
-        refuse(batch.subList(from, to), group, replies);
+        refuse(batch.subList(from, to), group, buffer);
       } else {
         take(node, batch.subList(from, to), replies, buffer);
       }
@@ -117,13 +116,11 @@ final class HostHandler implements TransportHandler {
     }
   }
 
-  private void refuse(List<ClientRequest> batch, GroupId group, ReplySink replies) {
+  private void refuse(List<ClientRequest> batch, GroupId group, ReplyBuffer buffer) {
     Refusal none =
         new Refusal.NotServed("node " + host.node() + " serves no group '" + group + "'");
-    List<ClientReply> refused = new ArrayList<>(batch.size());
     for (ClientRequest request : batch) {
-      refused.add(new ClientReply.Refused(request.id(), none, null, null));
+      buffer.add(new ClientReply.Refused(request.id(), none, null, null));
     }
-    replies.reply(refused);
   }
 }

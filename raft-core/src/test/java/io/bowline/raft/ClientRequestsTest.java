@@ -1,6 +1,7 @@
 package io.bowline.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.model.ClientReply;
@@ -17,7 +18,6 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.runtime.ReplyBuffer;
 import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.nio.ByteBuffer;
@@ -33,6 +33,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a node does for its clients, and for whom it does nothing (identity 20). */
 class ClientRequestsTest {
@@ -182,6 +184,33 @@ class ClientRequestsTest {
     }
   }
 
+  /** Both requests are refused on the calling thread, which belongs to the transport. */
+  @ParameterizedTest
+  @ValueSource(strings = {"sums", "unknown"})
+  void replySinkFailureDoesNotReachTheTransport(String group) {
+    Client broken = new Client();
+    broken.thrown = new AssertionError("gone");
+    ClientRequest ungreeted = new ClientRequest.Query(1, GroupId.of(group), TIMEOUT, bytes("sum"));
+
+    assertThatCode(() -> broken.ask(ungreeted)).doesNotThrowAnyException();
+  }
+
+  @Test
+  void failingCapacityCheckRefusesOnlyThatQuery() throws Exception {
+    Client broken =
+        new Client() {
+          @Override
+          public Refusal noRoom() {
+            throw new IllegalStateException("gone");
+          }
+        };
+
+    broken.ask(new ClientRequest.Greet(1, GROUP, TIMEOUT, null), query(2));
+
+    assertThat(broken.answer(2)).isInstanceOf(ClientReply.Refused.class);
+    assertThat(node.propose("5").get()).isInstanceOf(Outcome.Committed.class);
+  }
+
   /** A client that does not know the key of a session cannot act in its name. */
   @Test
   void whoGuessesASessionsIndexMovesNothing() throws Exception {
@@ -236,16 +265,14 @@ class ClientRequestsTest {
   }
 
   /** One connection. */
-  private final class Client implements ReplySink {
+  private class Client implements ReplySink {
     final Greetings greetings = new Greetings();
     private final LinkedBlockingQueue<ClientReply> replies = new LinkedBlockingQueue<>();
     private final List<ClientReply> seen = new ArrayList<>();
     volatile @Nullable Error thrown;
 
     void ask(ClientRequest... requests) {
-      ReplyBuffer buffer = new ReplyBuffer(this);
-      node.requests(List.of(requests), greetings, buffer);
-      buffer.flush();
+      new HostHandler(host).requests(List.of(requests), this);
     }
 
     ClientReply answer(long id) throws InterruptedException {

@@ -1,6 +1,5 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
@@ -14,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * connection. What they held is given back when they are told and settled. One thread.
  */
 final class Outcomes {
-  private static final GuardedLog LOG = GuardedLog.of(Outcomes.class);
 
   /** One call's end: a callback that throws or waits keeps no other one from being told. */
   private record Callback(Call call, Runnable outcome, Admission admission) implements Runnable {
@@ -159,7 +157,7 @@ final class Outcomes {
       overBytes = 0;
     }
     for (ReplyBuffer replies : touched) {
-      flush(replies);
+      replies.flush();
     }
     touched.clear();
     lastTouched = null;
@@ -167,17 +165,6 @@ final class Outcomes {
       List<Callback> batch = new ArrayList<>(callbacks);
       callbacks.clear();
       batch.forEach(callbackExecutor::execute); // each by itself: one that waits holds up no other
-    }
-  }
-
-  private static void flush(ReplyBuffer replies) {
-    try {
-      replies.flush();
-    } catch (RuntimeException | Error e) { // its own answers are lost, and nobody else's
-      if (Foreign.isFatal(e)) {
-        throw e;
-      }
-      LOG.warn(e, "a client's connection threw: its answers are lost");
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
@@ -9,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Replies to one client's connection: what a stage produced in a batch leaves as one message. */
 public final class ReplyBuffer {
+  private static final GuardedLog LOG = GuardedLog.of(ReplyBuffer.class);
+
   private final ReplySink sink;
   private List<ClientReply> waiting = new ArrayList<>();
 
@@ -32,7 +35,10 @@ public final class ReplyBuffer {
     return sink.greetings();
   }
 
-  /** Sends what waits. */
+  /**
+   * Sends the buffered replies. If the sink throws, they are dropped and only a fatal error
+   * propagates, because the calling thread also serves other connections.
+   */
   public void flush() {
     List<ClientReply> batch;
     synchronized (this) {
@@ -42,6 +48,13 @@ public final class ReplyBuffer {
       batch = waiting;
       waiting = new ArrayList<>();
     }
-    sink.reply(batch);
+    try {
+      sink.reply(batch);
+    } catch (Throwable e) {
+      if (Foreign.isFatal(e)) {
+        throw e;
+      }
+      LOG.warn(e, "dropping replies because the client connection failed");
+    }
   }
 }
