@@ -36,7 +36,7 @@ final class DialAttempt extends PeerStream {
   private final long connection;
   private final ManagedChannel channel;
   private final ClientCall<Outgoing, byte[]> call;
-  private volatile long heardNanos = System.nanoTime() - LATELY_NANOS;
+  private volatile long heardNanos = context.nanoTime() - LATELY_NANOS;
   private boolean dialled;
   private boolean abandoned;
 
@@ -54,7 +54,7 @@ final class DialAttempt extends PeerStream {
   }
 
   boolean isAnswered() {
-    return System.nanoTime() - heardNanos < LATELY_NANOS;
+    return context.nanoTime() - heardNanos < LATELY_NANOS;
   }
 
   /** It only shows that the stream carries both ways. */
@@ -88,7 +88,7 @@ final class DialAttempt extends PeerStream {
       @Override
       public void onMessage(byte[] bytes) {
         if (kind == ConnectionKind.CONTROL) {
-          heardNanos = System.nanoTime();
+          heardNanos = context.nanoTime();
         }
         Burst.run(() -> receive(bytes));
       }

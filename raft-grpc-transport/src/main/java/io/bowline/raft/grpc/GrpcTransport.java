@@ -36,7 +36,7 @@ public final class GrpcTransport implements Transport {
   private final TransportLimits limits;
   private final Gate gate;
 
-  private final Timer timer = new Timer("bowline-grpc-timer");
+  private final Scheduler timer;
 
   private final AdminService admin = new AdminService();
   private volatile @Nullable PeerContext context;
@@ -46,7 +46,12 @@ public final class GrpcTransport implements Transport {
   private boolean closed;
 
   private GrpcTransport(
-      HostPort listen, @Nullable HostPort advertised, TransportLimits limits, Gate gate) {
+      HostPort listen,
+      @Nullable HostPort advertised,
+      TransportLimits limits,
+      Gate gate,
+      Scheduler timer) {
+    this.timer = timer;
     this.gate = gate;
     this.listen = listen;
     this.advertised = advertised;
@@ -67,7 +72,7 @@ public final class GrpcTransport implements Transport {
       throw new IllegalStateException("a transport is started once; build another one");
     }
     GuardedLog own = log.about(local.node(), null);
-    RepeatedWarnings warnings = new RepeatedWarnings(own, System::nanoTime);
+    RepeatedWarnings warnings = new RepeatedWarnings(own, timer::nanoTime);
     PeerContext started =
         new PeerContext(
             local, handler, limits, warnings, gate, timer, this::seen, this::getsSnapshots);
@@ -299,8 +304,15 @@ public final class GrpcTransport implements Transport {
 
     private TransportBudget budget = TransportBudget.defaults();
     private boolean plaintext;
+    private @Nullable Scheduler scheduler;
 
     private Builder() {}
+
+    /** Replaces the system clock, for tests. The transport closes the scheduler. */
+    Builder scheduler(Scheduler scheduler) {
+      this.scheduler = scheduler;
+      return this;
+    }
 
     /**
      * Where to listen; required.
@@ -388,7 +400,8 @@ public final class GrpcTransport implements Transport {
       Gate gate =
           new Gate(tls, authenticator, authorizer == null ? Authorizer.ALL_GROUPS : authorizer);
       TransportLimits limits = TransportLimits.defaults().with(controlBytes, entriesBytes, budget);
-      return new GrpcTransport(Objects.requireNonNull(own), advertised, limits, gate);
+      Scheduler timer = scheduler == null ? new Timer("bowline-grpc-timer") : scheduler;
+      return new GrpcTransport(Objects.requireNonNull(own), advertised, limits, gate, timer);
     }
   }
 }

@@ -10,10 +10,10 @@ final class Lobby {
   /** Of peers and operators. */
   final Room reserve;
 
-  Lobby(TransportBudget budget, boolean isPlaintext, RepeatedWarnings warnings, Timer timer) {
+  Lobby(TransportBudget budget, boolean isPlaintext, RepeatedWarnings warnings, Scheduler timer) {
     this.budget = budget;
     this.warnings = warnings;
-    this.origins = new Origins(budget, isPlaintext, System::nanoTime);
+    this.origins = new Origins(budget, isPlaintext, timer::nanoTime);
     this.clients = new Room(budget, timer);
     this.reserve = new Room(budget, timer);
   }

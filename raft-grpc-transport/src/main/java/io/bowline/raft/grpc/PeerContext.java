@@ -37,7 +37,7 @@ final class PeerContext {
   final Departures departures = new Departures(this);
 
   private final AtomicLong connections = new AtomicLong();
-  private final Timer timer;
+  private final Scheduler timer;
   private final Consumer<NodeId> seen;
   private final Consumer<NodeId> getsSnapshots;
   private volatile boolean closed;
@@ -48,7 +48,7 @@ final class PeerContext {
       TransportLimits limits,
       RepeatedWarnings warnings,
       Gate gate,
-      Timer timer,
+      Scheduler timer,
       Consumer<NodeId> seen,
       Consumer<NodeId> getsSnapshots) {
     this.local = local;
@@ -103,6 +103,10 @@ final class PeerContext {
   /** Runs a task later on the timer's thread; never, if the transport is closed. */
   void after(long nanos, Runnable task) {
     timer.after(nanos, task);
+  }
+
+  long nanoTime() {
+    return timer.nanoTime();
   }
 
   boolean isClosed() {

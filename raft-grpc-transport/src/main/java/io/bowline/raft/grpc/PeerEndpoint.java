@@ -26,7 +26,7 @@ final class PeerEndpoint extends PeerStream {
 
   private final ServerCall<byte[], Outgoing> call;
   private final Inbound inbound;
-  private long noddedNanos = System.nanoTime();
+  private long noddedNanos = context.nanoTime();
 
   private PeerEndpoint(
       PeerContext context,
@@ -132,8 +132,8 @@ final class PeerEndpoint extends PeerStream {
   @Override
   void told(Payload word) {
     context.handler.told(node().node(), word);
-    if (System.nanoTime() - noddedNanos > DialAttempt.LATELY_NANOS / 4) {
-      noddedNanos = System.nanoTime();
+    if (context.nanoTime() - noddedNanos > DialAttempt.LATELY_NANOS / 4) {
+      noddedNanos = context.nanoTime();
       outbox.offer(new Packet.Word(Payload.EMPTY));
     }
   }

@@ -120,7 +120,7 @@ final class PeerLink {
         pausing = false;
         untried = false;
         openedNanos = null;
-        dialledNanos = System.nanoTime();
+        dialledNanos = context.nanoTime();
         next = new DialAttempt(context, this, kind, addresses.get(at));
         attempt = next;
       }
@@ -145,7 +145,7 @@ final class PeerLink {
    */
   void nudge() {
     synchronized (this) {
-      long now = System.nanoTime();
+      long now = context.nanoTime();
       if (!pausing || (nudgedNanos != null && now - nudgedNanos < Backoff.LONGEST_NANOS)) {
         return;
       }
@@ -164,7 +164,7 @@ final class PeerLink {
     String stored;
     boolean elsewhere;
     synchronized (this) {
-      openedNanos = System.nanoTime();
+      openedNanos = context.nanoTime();
       back = lost;
       lost = false;
       stored = addresses.get(0);
@@ -206,7 +206,7 @@ final class PeerLink {
       }
       attempt = null;
       lost = true;
-      if (openedNanos != null && System.nanoTime() - openedNanos >= LIVED_NANOS) {
+      if (openedNanos != null && context.nanoTime() - openedNanos >= LIVED_NANOS) {
         backoff.reset();
       }
     }
@@ -228,7 +228,7 @@ final class PeerLink {
       pause = ++pauses;
       pauseNanos =
           Math.max(
-              backoff.nextNanos() - (System.nanoTime() - dialledNanos), Backoff.SHORTEST_NANOS);
+              backoff.nextNanos() - (context.nanoTime() - dialledNanos), Backoff.SHORTEST_NANOS);
     }
     context.after(pauseNanos, () -> dialAfter(pause));
   }

@@ -32,7 +32,7 @@ final class Room {
   final AtomicInteger busy = new AtomicInteger();
 
   private final TransportBudget budget;
-  private final Timer timer;
+  private final Scheduler timer;
   private final Set<Visit> visits = ConcurrentHashMap.newKeySet();
   private final AtomicInteger streams = new AtomicInteger();
   private final AtomicBoolean sweeps = new AtomicBoolean();
@@ -47,7 +47,7 @@ final class Room {
   /** Of the timer's thread. */
   private final Standstills<Visit> standstills = new Standstills<>();
 
-  Room(TransportBudget budget, Timer timer) {
+  Room(TransportBudget budget, Scheduler timer) {
     this.budget = budget;
     this.timer = timer;
   }

@@ -7,8 +7,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Runs short tasks later, on a thread of its own. */
-final class Timer implements AutoCloseable {
+/** A scheduler that uses the system clock and one daemon thread. */
+final class Timer implements Scheduler {
   private static final GuardedLog log = GuardedLog.of(Timer.class);
 
   private final ScheduledExecutorService executor;
@@ -23,8 +23,13 @@ final class Timer implements AutoCloseable {
             });
   }
 
-  /** Runs a task later; never, if the timer is closed. */
-  void after(long nanos, Runnable task) {
+  @Override
+  public long nanoTime() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public void after(long nanos, Runnable task) {
     try {
       Future<?> scheduled = executor.schedule(() -> run(task), nanos, TimeUnit.NANOSECONDS);
       assert scheduled != null; // nobody waits for it, and run lets nothing escape

@@ -20,10 +20,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class HandshakeTest {
-  private static final Duration SEVERAL_ATTEMPTS = Duration.ofSeconds(1);
+  private static final Duration SEVERAL_ATTEMPTS = Duration.ofSeconds(3);
 
   private final List<TestHost> hosts = new ArrayList<>();
   private final Warnings warnings = new Warnings();
+  private final ManualScheduler clock = new ManualScheduler();
+
+  private TestHost startWithManualClock(String id) throws IOException {
+    TestHost host = TestHost.start(id, clock);
+    hosts.add(host);
+    return host;
+  }
 
   private TestHost start(String id) throws IOException {
     return start(id, TestHost.CLUSTER, TestHost.MAX_MESSAGE_BYTES);
@@ -47,7 +54,7 @@ class HandshakeTest {
 
   @Test
   void theWrongClusterIsRefusedWithAReasonThatBothSidesLogOnce() throws IOException {
-    TestHost n1 = start("n1").serve();
+    TestHost n1 = startWithManualClock("n1").serve();
     TestHost n2 = start("n2", ClusterId.of("other"), TestHost.MAX_MESSAGE_BYTES).serve();
 
     n1.knows(n2);
@@ -55,9 +62,8 @@ class HandshakeTest {
     String reason = "n1 is of cluster 'test', n2 of cluster 'other'";
     await().until(() -> warnings.of("refused a peer", reason).size() == 1);
     await().until(() -> warnings.of("refused by a peer", reason).size() == 1);
-    await()
-        .during(SEVERAL_ATTEMPTS)
-        .untilAsserted(() -> assertThat(warnings.of(reason)).hasSize(2));
+    clock.advanceGradually(SEVERAL_ATTEMPTS);
+    assertThat(warnings.of(reason)).hasSize(2);
     assertThat(n1.send(n2, vote(n1))).isFalse();
     assertThat(n1.connected).isEmpty();
   }
@@ -107,7 +113,7 @@ class HandshakeTest {
 
   @Test
   void aStrangerToTheGroupIsRefusedWithAReasonThatBothSidesLogOnce() throws IOException {
-    TestHost n1 = start("n1").serve();
+    TestHost n1 = startWithManualClock("n1").serve();
     TestHost n2 = start("n2").serve();
     String reason = "n1 is no member of main";
     n2.judge = directory -> reason;
@@ -116,16 +122,15 @@ class HandshakeTest {
 
     await().until(() -> warnings.of("refused a peer", reason).size() == 1);
     await().until(() -> warnings.of("refused by a peer", reason).size() == 1);
-    await()
-        .during(SEVERAL_ATTEMPTS)
-        .untilAsserted(() -> assertThat(warnings.of(reason)).hasSize(2));
+    clock.advanceGradually(SEVERAL_ATTEMPTS);
+    assertThat(warnings.of(reason)).hasSize(2);
     assertThat(n1.send(n2, vote(n1))).isFalse();
     assertThat(n1.connected).isEmpty();
   }
 
   @Test
   void whoeverIsRefusedIsWelcomeWhenTheReasonIsGone() throws IOException {
-    TestHost n1 = start("n1").serve();
+    TestHost n1 = startWithManualClock("n1").serve();
     TestHost n2 = start("n2").serve();
     n2.judge = directory -> "not yet";
     n1.knows(n2);
@@ -133,8 +138,8 @@ class HandshakeTest {
 
     n2.judge = directory -> null;
 
-    await().until(() -> !n1.connected.isEmpty());
-    await().until(() -> n1.send(n2, vote(n1)));
+    clock.advanceUntil(() -> !n1.connected.isEmpty());
+    clock.advanceUntil(() -> n1.send(n2, vote(n1)));
   }
 
   @Test

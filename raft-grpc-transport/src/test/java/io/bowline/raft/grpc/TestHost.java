@@ -68,6 +68,12 @@ final class TestHost implements TransportHandler, AutoCloseable {
     return start(id, "127.0.0.1:0", CLUSTER, MAX_MESSAGE_BYTES);
   }
 
+  static TestHost start(String id, Scheduler scheduler) throws IOException {
+    return start(
+        GrpcTransport.builder().plaintext().listen("127.0.0.1:0").scheduler(scheduler),
+        new LocalNode(CLUSTER, NodeId.of(id), 1, MAX_MESSAGE_BYTES));
+  }
+
   static TestHost start(String id, String listen, ClusterId cluster, int maxMessageBytes)
       throws IOException {
     return start(

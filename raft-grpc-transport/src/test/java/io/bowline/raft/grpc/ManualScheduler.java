@@ -1,0 +1,70 @@
+package io.bowline.raft.grpc;
+
+import static io.bowline.raft.grpc.Polling.await;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.PriorityQueue;
+import java.util.concurrent.Callable;
+
+/**
+ * A scheduler whose clock moves only when the test advances it. Due tasks run on its own thread.
+ */
+final class ManualScheduler implements Scheduler {
+  private static final Duration STEP = Duration.ofMillis(20);
+
+  private record Task(long dueNanos, long sequence, Runnable action) {}
+
+  private final Timer executor = new Timer("manual-scheduler");
+  private final PriorityQueue<Task> pending =
+      new PriorityQueue<>(
+          Comparator.comparingLong(Task::dueNanos).thenComparingLong(Task::sequence));
+  private long nowNanos;
+  private long nextSequence;
+  private long maxDelayNanos;
+
+  @Override
+  public synchronized long nanoTime() {
+    return nowNanos;
+  }
+
+  @Override
+  public synchronized void after(long nanos, Runnable task) {
+    maxDelayNanos = Math.max(maxDelayNanos, nanos);
+    pending.add(new Task(nowNanos + nanos, nextSequence++, task));
+    advance(Duration.ZERO);
+  }
+
+  /** Returns the longest delay of any task scheduled so far. */
+  synchronized Duration maxDelay() {
+    return Duration.ofNanos(maxDelayNanos);
+  }
+
+  /** Advances in small steps, so that real sockets make progress in between. */
+  void advanceUntil(Callable<Boolean> condition) {
+    await()
+        .pollInterval(Duration.ofMillis(2))
+        .until(
+            () -> {
+              advance(STEP);
+              return condition.call();
+            });
+  }
+
+  void advanceGradually(Duration duration) {
+    long endNanos = nanoTime() + duration.toNanos();
+    advanceUntil(() -> nanoTime() >= endNanos);
+  }
+
+  private synchronized void advance(Duration duration) {
+    nowNanos += duration.toNanos();
+    while (!pending.isEmpty() && pending.element().dueNanos() <= nowNanos) {
+      executor.after(0, pending.remove().action());
+    }
+  }
+
+  @Override
+  public void close() {
+    executor.close();
+  }
+}
