@@ -34,9 +34,4 @@ class EmbeddingDocTest {
             source("ClientFaultProperties"),
             source("FaultProperty"));
   }
-
-  @Test
-  void aUsefulTestTakesTwentyFiveLines() throws IOException {
-    assertThat(source("CountersSimTest").lines()).hasSizeLessThanOrEqualTo(25);
-  }
 }

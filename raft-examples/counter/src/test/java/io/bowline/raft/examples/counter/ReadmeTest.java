@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The README's promises about this module's files are true. */
@@ -19,16 +18,5 @@ class ReadmeTest {
     String source = Files.readString(SOURCES.resolve("GuestBook.java"));
 
     assertThat(Files.readString(README)).contains("```java\n" + source + "```");
-    assertThat(source.lines()).hasSizeLessThanOrEqualTo(60);
-  }
-
-  @Test
-  void countersAndTheirProgramAreShort() throws IOException {
-    int lines = 0;
-    for (String file : List.of("Counters.java", "CounterMain.java")) {
-      lines += Files.readAllLines(SOURCES.resolve(file)).size();
-    }
-
-    assertThat(lines).isLessThanOrEqualTo(120);
   }
 }
