@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.Outcome;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.Timeout;
  * A callback that asks again whenever it is refused calls itself until the stack is full. The node
  * that it asks serves on.
  */
+@Tag("slow")
 class CallersWithoutStackTest {
   private static final int CALLERS = 100;
   private static final int CALLS = 60;

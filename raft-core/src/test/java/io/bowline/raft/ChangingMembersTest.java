@@ -1,7 +1,7 @@
 package io.bowline.raft;
 
+import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;

@@ -3,9 +3,9 @@ package io.bowline.raft;
 import static io.bowline.raft.OneNodeGroups.ALONE;
 import static io.bowline.raft.OneNodeGroups.QUICK;
 import static io.bowline.raft.OneNodeGroups.outcome;
+import static io.bowline.raft.Polling.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.model.Codec;

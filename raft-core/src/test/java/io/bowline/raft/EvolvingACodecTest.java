@@ -1,8 +1,8 @@
 package io.bowline.raft;
 
+import static io.bowline.raft.Polling.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.Stock.Add;
 import io.bowline.raft.model.ClusterId;

@@ -1,6 +1,6 @@
 package io.bowline.raft;
 
-import static org.awaitility.Awaitility.await;
+import static io.bowline.raft.Polling.await;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;

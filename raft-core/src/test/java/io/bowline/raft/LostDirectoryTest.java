@@ -2,11 +2,11 @@ package io.bowline.raft;
 
 import static io.bowline.raft.OneNodeGroups.committed;
 import static io.bowline.raft.OneNodeGroups.outcome;
+import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.ThreeMembers.FIRST;
 import static io.bowline.raft.ThreeMembers.LATER;
 import static io.bowline.raft.ThreeMembers.LIST;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;

@@ -1,8 +1,8 @@
 package io.bowline.raft;
 
+import static io.bowline.raft.Polling.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;

@@ -4,9 +4,9 @@ import static io.bowline.raft.OneNode.committed;
 import static io.bowline.raft.OneNode.config;
 import static io.bowline.raft.OneNode.outcome;
 import static io.bowline.raft.OneNode.refused;
+import static io.bowline.raft.Polling.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.model.Outcome;

@@ -1,8 +1,8 @@
 package io.bowline.raft;
 
+import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.ThreeMembers.FIRST;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;

@@ -4,10 +4,10 @@ import static io.bowline.raft.OneNodeGroups.ALONE;
 import static io.bowline.raft.OneNodeGroups.committed;
 import static io.bowline.raft.OneNodeGroups.outcome;
 import static io.bowline.raft.OneNodeGroups.served;
+import static io.bowline.raft.Polling.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;

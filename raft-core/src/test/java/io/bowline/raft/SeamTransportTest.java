@@ -1,13 +1,13 @@
 package io.bowline.raft;
 
 import static io.bowline.raft.OneNodeGroups.committed;
+import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.ThreeMembers.CONFIG;
 import static io.bowline.raft.ThreeMembers.FIRST;
 import static io.bowline.raft.ThreeMembers.LATER;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.GroupLink;

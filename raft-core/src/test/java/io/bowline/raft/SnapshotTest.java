@@ -2,9 +2,9 @@ package io.bowline.raft;
 
 import static io.bowline.raft.OneNode.committed;
 import static io.bowline.raft.OneNode.outcome;
+import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;

@@ -1,7 +1,7 @@
 package io.bowline.raft;
 
 import static io.bowline.raft.OneNodeGroups.outcome;
-import static org.awaitility.Awaitility.await;
+import static io.bowline.raft.Polling.await;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;

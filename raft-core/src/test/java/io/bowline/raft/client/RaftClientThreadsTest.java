@@ -16,6 +16,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -142,6 +143,7 @@ class RaftClientThreadsTest {
   /** As a callback does that asks again at once, whenever it is refused. */
   @Test
   @Timeout(60)
+  @Tag("slow")
   void callersWithoutStackLeaveTheClientWhole() throws Exception {
     EchoNode node = new EchoNode();
     try (RaftClient<String, String> client = builder(node).open()) {

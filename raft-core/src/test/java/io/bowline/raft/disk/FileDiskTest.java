@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -155,6 +156,7 @@ class FileDiskTest {
   }
 
   @Test
+  @Tag("slow")
   void anotherProcessIsNamedByWhoIsRefused() throws Exception {
     Path file = directory.resolve("LOCK");
     Process holder =

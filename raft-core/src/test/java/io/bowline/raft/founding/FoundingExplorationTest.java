@@ -50,6 +50,7 @@ class FoundingExplorationTest {
   }
 
   @Test
+  @Tag("slow")
   void ifOldAnswersCountOneWipeMakesTwoFoundings() {
     List<String> violation = explored(3, 1, 0, Without.NEWEST_ANSWERS, false).violation;
 
@@ -58,6 +59,7 @@ class FoundingExplorationTest {
 
   /** n3 still holds n2's old "fresh", and n1' tells it the same. */
   @Test
+  @Tag("slow")
   void theFirstFormOfTheRulesLosesAcknowledgedEntriesByOneWipe() {
     List<String> violation = explored(3, 1, 0, Without.ALL_THREE, true).violation;
 

@@ -1,6 +1,6 @@
 package io.bowline.raft.runtime;
 
-import static org.awaitility.Awaitility.await;
+import static io.bowline.raft.Polling.await;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

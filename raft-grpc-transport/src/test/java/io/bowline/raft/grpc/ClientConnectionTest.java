@@ -1,8 +1,8 @@
 package io.bowline.raft.grpc;
 
+import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.model.ClientReply;

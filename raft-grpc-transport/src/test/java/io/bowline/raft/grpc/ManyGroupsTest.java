@@ -1,9 +1,8 @@
 package io.bowline.raft.grpc;
 
+import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.RaftConfig;
@@ -41,10 +40,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts that stay, and groups and clients that come and go: nothing of them is left. */
 @Timeout(300)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: reads /proc")
 class ManyGroupsTest {
   private static final List<String> OF_A_GROUP =
       List.of(
@@ -95,7 +97,6 @@ class ManyGroupsTest {
 
   @BeforeEach
   void start() throws Exception {
-    assumeThat(Files.isDirectory(Path.of("/proc/self/fd"))).isTrue();
     for (String id : List.of("n1", "n2", "n3")) {
       RaftHost host =
           RaftHost.builder()

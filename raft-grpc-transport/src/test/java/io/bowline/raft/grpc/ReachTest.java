@@ -1,7 +1,7 @@
 package io.bowline.raft.grpc;
 
+import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.common.net.InetAddresses;
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -24,6 +24,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Addresses of every form, peers that have moved, and peers that are a black hole. */
 class ReachTest {
@@ -87,6 +89,7 @@ class ReachTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: dials 127.0.0.77")
   void eachAddressOfANameIsTried() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");

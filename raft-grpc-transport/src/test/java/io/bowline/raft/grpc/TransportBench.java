@@ -1,6 +1,6 @@
 package io.bowline.raft.grpc;
 
-import static org.awaitility.Awaitility.await;
+import static io.bowline.raft.grpc.Polling.await;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.bowline.raft.client.ClientTransport;

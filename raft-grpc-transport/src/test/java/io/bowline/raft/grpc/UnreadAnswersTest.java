@@ -1,7 +1,7 @@
 package io.bowline.raft.grpc;
 
+import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.bowline.raft.CommittedBatch;
@@ -29,6 +29,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Small queries with large answers. */
@@ -80,6 +82,7 @@ class UnreadAnswersTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: binds to 127.0.0.66")
   void forOneWhoDoesNotReadTheyDoNotRun() throws IOException {
     try (RawConnection deaf = new RawConnection("127.0.0.66", host.address())) {
       for (int streams = 0; streams < 20; streams++) {

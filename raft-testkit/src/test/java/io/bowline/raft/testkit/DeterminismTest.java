@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * A seed has one hash, whatever runs it: another JVM, another JDK, another collector, no compiler,
  * identity hashes that are all alike (docs/testing/README.md, "Determinism").
  */
+@Tag("slow")
 class DeterminismTest {
   private static final long FIRST = 0x70;
 

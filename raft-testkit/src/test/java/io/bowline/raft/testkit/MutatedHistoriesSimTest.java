@@ -31,12 +31,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The two checks of histories, by index and without, cross-checked: what clients of good runs saw
  * is accepted by both, and spoilt by hand it is rejected by both.
  */
+@Tag("slow")
 class MutatedHistoriesSimTest {
   /** What one client saw, and where it stands in the log. */
   private record Seen(

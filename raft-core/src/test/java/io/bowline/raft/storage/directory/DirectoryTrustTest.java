@@ -29,8 +29,11 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A directory does not trust its names: locks that are removed, links, who may read. */
@@ -77,6 +80,7 @@ class DirectoryTrustTest {
   }
 
   @Test
+  @Tag("slow")
   void whoRemovesTheLockOfALivingNodeLetsNobodyIn() throws Exception {
     Fixture.founded(bootstrap()).close();
     Process holder = holder();
@@ -188,6 +192,8 @@ class DirectoryTrustTest {
 
   @Test
   @Timeout(60) // a fifo that is opened to be read waits for its writer
+  @Tag("slow")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: runs mkfifo")
   void whatIsNoFileIsRefusedByName() throws Exception {
     bootstrap().close();
     Path segment = directory.resolve("log").resolve(Fixture.segmentName(1));
@@ -201,7 +207,7 @@ class DirectoryTrustTest {
       Files.move(kept, own);
     }
     Files.move(identity, kept);
-    assumeThat(new ProcessBuilder("mkfifo", identity.toString()).start().waitFor()).isZero();
+    assertThat(new ProcessBuilder("mkfifo", identity.toString()).start().waitFor()).isZero();
     isRefused();
   }
 

@@ -11,7 +11,6 @@ import static io.bowline.raft.storage.directory.Fixture.founded;
 import static io.bowline.raft.storage.directory.Fixture.saveBallot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.bowline.raft.disk.CountingDisk;
 import io.bowline.raft.disk.CrashDisk;
@@ -34,6 +33,8 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How many files are open: few, however long the log is and however often it was started. */
@@ -89,9 +90,9 @@ class DescriptorsTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: reads /proc")
   void theRealDiskKeepsFewFilesOpenToo() throws Exception {
     Path self = Path.of("/proc/self/fd");
-    assumeThat(Files.isDirectory(self)).isTrue();
     Path directory = temp.toRealPath().resolve("n1");
     SegmentedStorage place = new SegmentedStorage(new FileDisk(), directory, SMALL, Runnable::run);
     RaftStorage storage =

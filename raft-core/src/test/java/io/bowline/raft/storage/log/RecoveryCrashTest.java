@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -48,6 +49,7 @@ class RecoveryCrashTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
+  @Tag("slow")
   void aTornTailIsRecoveredThroughCrashes(int writeUnit) throws Exception {
     CrashDisk disk = new CrashDisk().inUnitsOf(writeUnit);
     RaftStorage storage = bootstrap(disk);

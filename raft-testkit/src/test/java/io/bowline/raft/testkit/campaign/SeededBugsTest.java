@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ class SeededBugsTest {
 
   /** Bugs that touch different files are compiled together: a compiler starts slowly. */
   @Test
+  @Tag("slow")
   void eachBugStillAppliesOnceAndCompiles() throws IOException {
     List<Map<String, String>> batches = new ArrayList<>();
     List<String> wrong = new ArrayList<>();

@@ -8,9 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs whose outcome is a rule of the plan, so that the smallest failing one is known. */
+@Tag("slow")
 class ShrinkerTest {
   private static final FaultSchedule RECORDED =
       FaultSchedule.parse(

@@ -8,10 +8,12 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whoever brings a storage or a transport extends a kit from a package of his own. */
+@Tag("slow")
 class ConformanceKitsTest {
   @ParameterizedTest
   @ValueSource(classes = {StorageConformance.class, TransportConformance.class})

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** {@link RollingUpgrade} from this build to {@link LevelTwo}; {@code -Dseed=N} plays one seed. */
+@Tag("slow")
 class RollingUpgradeSimTest {
   @TempDir Path classes;
 

@@ -11,11 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The kernel's own count: nothing of ours stands between it and the disk. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class FdatasyncCountTest {
   private static final int CALLS = 200;
 
@@ -68,7 +70,9 @@ class FdatasyncCountTest {
             .redirectErrorStream(true)
             .start();
     String attached = tracer.inputReader().readLine(); // "strace: Process N attached ..."
-    assumeTrue(attached != null && attached.contains("attached"), "may not trace: " + attached);
+    assumeTrue(
+        attached != null && attached.contains("attached"),
+        "needs permission to trace: " + attached);
     return tracer;
   }
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** A split cuts the leader off from its peers, not from its clients. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class IsolatedLeaderTest {
   private static final SessionKey KEY = new SessionKey(1, 2);
   private static final Duration TIMEOUT = Duration.ofSeconds(8);

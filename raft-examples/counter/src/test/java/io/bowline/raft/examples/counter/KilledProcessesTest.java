@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** kill -9 of all three at once, and what an acknowledgement is worth then. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class KilledProcessesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(40);
   private static final int OUTSTANDING = 64;

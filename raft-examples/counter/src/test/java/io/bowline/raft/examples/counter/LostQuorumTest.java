@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Two of three are down: nothing is promised, nothing hangs; one comes back. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class LostQuorumTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
   private static final Duration SLACK = Duration.ofSeconds(1);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** SIGSTOP of the leader: a long pause of its machine, after which it believes to lead. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class PausedLeaderTest {
   private static final Duration PAUSE = Duration.ofSeconds(5);
 

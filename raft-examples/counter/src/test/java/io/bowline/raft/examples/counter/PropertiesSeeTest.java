@@ -15,9 +15,11 @@ import io.bowline.raft.testkit.service.Request;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each property sees what it is there for: first in counters that are wrong. */
+@Tag("slow")
 class PropertiesSeeTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long SEED = 1;

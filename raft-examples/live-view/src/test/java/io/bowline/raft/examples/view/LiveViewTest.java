@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.By;
@@ -78,6 +79,7 @@ class LiveViewTest {
   }
 
   @Test
+  @Tag("slow")
   void aPersonWatchesALeaderChangeAndANodeGo() throws IOException {
     assumeTrue(BROWSER.exists() && DRIVER.exists(), "needs Debian's chromium and chromium-driver");
     ChromeOptions options =

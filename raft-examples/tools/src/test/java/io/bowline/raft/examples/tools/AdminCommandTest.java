@@ -1,9 +1,13 @@
 package io.bowline.raft.examples.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.examples.lab.Authority;
+import java.io.BufferedReader;
+import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.AutoComplete;
@@ -12,6 +16,15 @@ import picocli.AutoComplete;
 class AdminCommandTest {
   @TempDir Path directory;
 
+  /** Older versions and LibreSSL lack {@code x509 -copy_extensions}. */
+  private static boolean hasOpenSsl3() {
+    try (BufferedReader output = new ProcessBuilder("openssl", "version").start().inputReader()) {
+      return output.lines().anyMatch(line -> line.matches("OpenSSL [3-9].*"));
+    } catch (IOException notInstalled) {
+      return false;
+    }
+  }
+
   private static String run(int exit, String command) {
     Output output = Output.of(command.split(" ", -1));
     assertThat(output.exit()).as("%s: %s", command, output).isEqualTo(exit);
@@ -19,7 +32,9 @@ class AdminCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aGroupGrowsHandsOverAndIsBackedUp() throws Exception {
+    assumeTrue(hasOpenSsl3(), "needs OpenSSL 3 or newer");
     Authority authority = new Authority(directory.resolve("shop-tls"), "shop");
     authority.issue("node/n1");
     authority.issue("node/n2");

@@ -8,11 +8,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** For each rule of the kit a storage that breaks it is refused, by the tests of that rule only. */
+@Tag("slow")
 class WrongStoragesTest {
   private static Supplier<StorageMedium> underTest = MemoryMedium::new;
 
