@@ -10,6 +10,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,7 +35,18 @@ class CampaignSimTest {
     deathsInCall += run.cluster().deaths().inCall();
   }
 
+  /** A prefix of each range that the slow tier runs in full. */
   @Test
+  void firstSeedsOfEachClusterSizeViolateNoInvariant() {
+    seeds.run(0x1000, 8, 3, this::count);
+    seeds.run(0x2000, 2, 1, this::count);
+    seeds.run(0x3000, 2, 5, this::count);
+
+    assertThat(committed).isPositive();
+  }
+
+  @Test
+  @Tag("slow")
   void threeNodesKeepTheirPromises() {
     seeds.run(0x1000, 60, 3, this::count);
 
@@ -59,6 +71,7 @@ class CampaignSimTest {
   }
 
   @Test
+  @Tag("slow")
   void oneAndFiveNodesKeepThemToo() {
     seeds.run(0x2000, 10, 1, this::count);
     seeds.run(0x3000, 8, 5, this::count);
@@ -79,6 +92,7 @@ class CampaignSimTest {
   }
 
   @Test
+  @Tag("slow")
   void theWrittenTraceIsTheSameByteForByteAndChangesNothing() {
     StringBuilder first = new StringBuilder();
     StringBuilder second = new StringBuilder();
