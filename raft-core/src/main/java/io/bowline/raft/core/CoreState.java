@@ -72,10 +72,13 @@ final class CoreState {
     if (snapshot != null) {
       commitIndex = Math.max(commitIndex, snapshot.last().index());
     }
+    members.committed(commitIndex);
+    // The entries between the snapshot and the log may have changed the membership. Check this
+    // last,
+    // because committing the snapshot's own membership would clear the flag.
     if ((snapshot == null ? 0 : snapshot.last().index()) < log.before().index()) {
       members.guessed();
     }
-    members.committed(commitIndex);
     this.current = TermState.recovered(ballot.term(), ballot.votedFor());
     this.told = new Effect.RoleChanged(NodeRole.FOLLOWER, ballot.term(), null);
   }

@@ -137,7 +137,15 @@ final class MembershipLog {
     return at < 0 ? 0 : known.get(at).membership().settings().leaseBoundNanos();
   }
 
-  /** What any of them allows. */
+  /**
+   * Whether the committed membership, and with it the group's settings, was lost with the
+   * snapshots.
+   */
+  boolean isGuessed() {
+    return isGuessed;
+  }
+
+  /** The largest lease bound of any known membership, in nanoseconds. */
   long longestLease() {
     return known.stream()
         .mapToLong(at -> at.membership().settings().leaseBoundNanos())

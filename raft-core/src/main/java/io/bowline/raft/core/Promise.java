@@ -8,21 +8,39 @@ package io.bowline.raft.core;
  * elected and commits a write, which the lease reads of n1 do not see.
  */
 final class Promise {
+  /** The largest {@code leaseBound} that a group can be configured with: one minute. */
+  static final long MAX_LEASE_NANOS = 60_000_000_000L;
+
   private final CoreState state;
   private long until = Long.MIN_VALUE;
 
   /** The term whose leader wants no promise any more. */
   private long releasedIn;
 
+  private long startedAt;
+
+  /** True while a grant from before the restart may be running and its length is unknown. */
+  private boolean boundIsUnknown;
+
   Promise(CoreState state) {
     this.state = state;
   }
 
-  /** What an earlier process has promised is written nowhere: it may have been the longest. */
+  /**
+   * Lease grants are not persisted, so a restarted node assumes that it has just granted the
+   * longest lease that its group allows. A node that lost its snapshots does not know that bound.
+   * It assumes {@link #MAX_LEASE_NANOS} until it learns a committed membership.
+   */
   void afterStart() {
+    startedAt = state.now();
+    boundIsUnknown = state.members.isGuessed();
+    assumeLongestGrant();
+  }
+
+  private void assumeLongestGrant() {
     long longest = state.members.longestLease();
     if (longest > 0 && state.term() > 0) {
-      until = state.now() + longest;
+      until = Math.max(until, startedAt + longest);
     }
   }
 
@@ -39,14 +57,21 @@ final class Promise {
   /** protocol 32: this term's leader needs none, and earlier leases ended before its election. */
   void release() {
     releasedIn = state.term();
+    boundIsUnknown = false;
     until = Long.MIN_VALUE;
   }
 
   boolean binds() {
-    return state.now() < until;
+    return state.now() < until();
   }
 
   long until() {
-    return until;
+    if (boundIsUnknown && !state.members.isGuessed()) {
+      // The learned membership may be newer than the lost one. Its bound is still safe, because
+      // every membership entry ends the leases that were granted before it.
+      boundIsUnknown = false;
+      assumeLongestGrant();
+    }
+    return boundIsUnknown ? Math.max(until, startedAt + MAX_LEASE_NANOS) : until;
   }
 }

@@ -1,0 +1,109 @@
+package io.bowline.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Origin;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.SnapshotId;
+import io.bowline.raft.model.SnapshotMeta;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/**
+ * How long a restarted voter withholds its vote. The group was bootstrapped without leases, and the
+ * log is compacted, so only a snapshot holds the current lease bound.
+ */
+class LeaseAfterRestartTest {
+  private static final long SECOND = 1_000_000_000L;
+  private static final Peer SELF = ScenarioWorld.peerOf(NodeId.of("n1"));
+  private static final EntryId COMPACTED = new EntryId(20, 1);
+
+  @Test
+  void waitsForTheBoundInItsSnapshot() {
+    assertWithholdsVoteUntil(restart(snapshot(COMPACTED, 5 * SECOND)), 5 * SECOND);
+  }
+
+  @Test
+  void waitsOneMinuteWithoutASnapshot() {
+    assertWithholdsVoteUntil(restart(null), 60 * SECOND);
+  }
+
+  @Test
+  void waitsOneMinuteWhenItsSnapshotDoesNotReachTheLog() {
+    assertWithholdsVoteUntil(restart(snapshot(new EntryId(10, 1), 0)), 60 * SECOND);
+  }
+
+  @Test
+  void waitsOnlyForTheRealBoundAfterReceivingASnapshot() {
+    CoreState state = restart(null);
+    state.begin(SECOND, new ArrayList<>());
+
+    state.learnMembers(snapshot(COMPACTED, 5 * SECOND));
+
+    assertWithholdsVoteUntil(state, 5 * SECOND);
+  }
+
+  @Test
+  void stopsWaitingWhenTheLeaderReleasesItsLease() {
+    CoreState state = restart(null);
+
+    state.promise.release();
+
+    assertThat(state.promise.binds()).isFalse();
+  }
+
+  @Test
+  void noGroupCanConfigureALongerLeaseThanTheAssumedOne() {
+    Problems problems = new Problems("settings");
+
+    settings(Promise.MAX_LEASE_NANOS + 1).check(problems);
+
+    assertThatThrownBy(problems::throwIfAny).hasMessageContaining("leaseBound");
+  }
+
+  private static void assertWithholdsVoteUntil(CoreState state, long nanos) {
+    state.begin(nanos - 1, new ArrayList<>());
+    assertThat(state.promise.binds()).isTrue();
+    state.begin(nanos, new ArrayList<>());
+    assertThat(state.promise.binds()).isFalse();
+  }
+
+  private static CoreState restart(@Nullable SnapshotMeta snapshot) {
+    CoreConfig config =
+        new CoreConfig(
+            SELF.id(), SELF.incarnation(), SECOND / 10, SECOND, 1, 1, 1, 1, 1, true, true, 0);
+    LogShape log = new LogShape(COMPACTED, List.of(), List.of(), 0);
+    CoreState state =
+        new CoreState(config, new Ballot(1, null), log, membership(0), snapshot, new Random(1));
+    state.begin(0, new ArrayList<>());
+    state.promise.afterStart();
+    return state;
+  }
+
+  private static SnapshotMeta snapshot(EntryId last, long leaseBoundNanos) {
+    MembershipAt current = new MembershipAt(new EntryId(5, 1), membership(leaseBoundNanos));
+    return new SnapshotMeta(new SnapshotId(1, 1), last, 0, membership(0), current);
+  }
+
+  private static Membership membership(long leaseBoundNanos) {
+    Member self = Member.voter(SELF.id(), "").named(SELF.incarnation());
+    return new Membership(List.of(self), settings(leaseBoundNanos), List.of(), Origin.NONE);
+  }
+
+  private static GroupSettings settings(long leaseBoundNanos) {
+    return new GroupSettings(3_600 * SECOND, 10_000, 4_096, leaseBoundNanos, 1);
+  }
+}
