@@ -29,6 +29,10 @@ final class StoredState {
   private static final byte[] POSITION = {0};
   private static final byte[] MEMBERSHIP = {1};
   private static final byte VERSION = 1;
+
+  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  private static final byte MIN_VERSION = 1;
+
   private static final int POSITION_BYTES = 1 + 1 + 7 * Long.BYTES;
 
   private final Applier.Durable machine;
@@ -95,7 +99,7 @@ final class StoredState {
       throw new StorageException(
           new NewerFormatException("version " + in.get() + " of the state machine's records"));
     }
-    if (in.remaining() != POSITION_BYTES || in.get() != VERSION) {
+    if (in.remaining() != POSITION_BYTES || in.get() < MIN_VERSION) {
       throw new IllegalArgumentException("the position is of a version that is not known");
     }
     boolean isTorn = in.get() != 0;

@@ -27,6 +27,9 @@ record BallotSlot(
 
   static final int VERSION = 2;
 
+  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  private static final int MIN_VERSION = 2;
+
   private static final int RECORD_BYTES = 512;
   private static final long MAGIC = 0x31544c4257574f42L; // "BOWWBLT1"
   private static final int CLUSTER = 96;
@@ -70,9 +73,9 @@ record BallotSlot(
         || (in.getLong(16) & 1) != place) {
       return null;
     }
-    if (in.getInt(8) != VERSION || in.getInt(12) != 0) {
+    if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION || in.getInt(12) != 0) {
       String format = "format version " + in.getInt(8) + " with flags " + in.getInt(12);
-      throw in.getInt(8) < VERSION
+      throw in.getInt(8) < MIN_VERSION
           ? refused(file, format + " is not known here")
           : new StorageException(new NewerFormatException(file + ": " + format));
     }

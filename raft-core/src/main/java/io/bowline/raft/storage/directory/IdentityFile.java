@@ -41,6 +41,10 @@ final class IdentityFile {
 
   private static final long MAGIC = 0x3154444947574f42L; // "BOWGIDT1"
   private static final int VERSION = 3;
+
+  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  private static final int MIN_VERSION = 3;
+
   private static final int IDS = 64;
   private static final int PAST = IDS + 3 * Fields.NAME_BYTES;
   private static final int FIXED_BYTES = PAST + 8;
@@ -99,7 +103,7 @@ final class IdentityFile {
       throw unreadable(file, "it does not begin with the magic number of an identity", null);
     }
     NewerFile.refuse(file, in, in.getInt(12), VERSION);
-    if (in.getInt(8) != VERSION) {
+    if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw unreadable(file, "its format version " + in.getInt(8) + " is not known here", null);
     }
     int size = in.getInt(12);

@@ -31,6 +31,10 @@ final class PeersFile {
 
   private static final long MAGIC = 0x3152454550574f42L; // "BOWPEER1"
   private static final int VERSION = 1;
+
+  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  private static final int MIN_VERSION = 1;
+
   private static final int FIXED_BYTES = 32;
   private static final int ENTRY_BYTES = 32;
 
@@ -86,7 +90,7 @@ final class PeersFile {
       throw unreadable(file, "it does not begin with the magic number of its kind");
     }
     NewerFile.refuse(file, in, bytes.length, VERSION);
-    if (in.getInt(8) != VERSION) {
+    if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw unreadable(file, "its format version " + in.getInt(8) + " is not known here");
     }
     int count = in.getInt(12);

@@ -36,6 +36,9 @@ record SegmentHeader(
   static final int BYTES = 512;
   static final int VERSION = 1;
 
+  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  private static final int MIN_VERSION = 1;
+
   private static final long MAGIC = 0x31474f4c4c574f42L; // "BOWLLOG1"
   private static final int[] NUMBERS = {16, 48, 56, 64, 72};
   private static final int IDS = 80;
@@ -66,7 +69,7 @@ record SegmentHeader(
         || in.getInt(CRC) != Fields.checksum(in, 0, CRC, new CRC32C())) {
       return null;
     }
-    if (in.getInt(8) != VERSION) {
+    if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw new StorageException(new NewerFormatException("format version " + in.getInt(8)));
     }
     for (int field : NUMBERS) {

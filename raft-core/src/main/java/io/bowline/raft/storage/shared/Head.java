@@ -35,6 +35,10 @@ record Head(
   private static final String NEXT = "identity.tmp";
   private static final long MAGIC = 0x3154534f48574f42L; // "BOWHOST1"
   private static final int VERSION = 1;
+
+  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  private static final int MIN_VERSION = 1;
+
   private static final int MOST_BYTES = 1 << 20;
   private static final int NAMES = 56;
   private static final int NONCES = NAMES + 2 * Fields.NAME_BYTES;
@@ -88,7 +92,7 @@ record Head(
           "it is no identity of a host directory; a group's own directory is opened by GroupBuilder.directory");
     } else if (in.getInt(end) != Fields.checksum(in, 0, end, new CRC32C())) {
       throw Segments.damage(file, "it does not agree with its checksum");
-    } else if (in.getInt(8) != VERSION) {
+    } else if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw new StorageException(
           new NewerFormatException(file + ": format version " + in.getInt(8)));
     }

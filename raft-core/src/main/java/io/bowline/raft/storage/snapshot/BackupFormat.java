@@ -22,6 +22,10 @@ import java.util.zip.CRC32C;
 public final class BackupFormat {
   private static final long MAGIC = 0x314b434142574f42L; // "BOWBACK1"
   private static final int VERSION = 1;
+
+  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  private static final int MIN_VERSION = 1;
+
   private static final int HEADER_BYTES = 24;
   private static final int HEADER_CRC_AT = 20;
   private static final String TEMP = "backup.tmp";
@@ -112,7 +116,7 @@ public final class BackupFormat {
           "that is no backup, or its header is damaged: give what RaftAdmin.backup has written");
     }
     int version = header.getInt(Long.BYTES);
-    if (version != VERSION) {
+    if (version < MIN_VERSION || version > VERSION) {
       throw new StorageException(new NewerFormatException("a backup of version " + version));
     }
     return header.getLong(Long.BYTES + Integer.BYTES);

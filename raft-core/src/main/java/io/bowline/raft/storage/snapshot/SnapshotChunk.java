@@ -56,6 +56,10 @@ record SnapshotChunk(
   static final int MOST_PAYLOAD = MOST_BYTES - HEADER_BYTES;
   private static final long MAGIC = 0x3150414e53574f42L; // "BOWSNAP1"
   private static final int VERSION = 1;
+
+  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  private static final int MIN_VERSION = 1;
+
   private static final int CRC_AT = HEADER_BYTES - 4;
 
   /** Header, payload and padding. */
@@ -92,7 +96,11 @@ record SnapshotChunk(
     Kind kind = Kind.of(in.getInt(12));
     int compression = in.getInt(48);
     int most = kind == Kind.STATE ? SnapshotCompression.MOST_CODE : 0;
-    if (in.getInt(8) != VERSION || kind == null || compression < 0 || compression > most) {
+    if (in.getInt(8) < MIN_VERSION
+        || in.getInt(8) > VERSION
+        || kind == null
+        || compression < 0
+        || compression > most) {
       throw new StorageException(
           new NewerFormatException(
               "the chunk at byte "
