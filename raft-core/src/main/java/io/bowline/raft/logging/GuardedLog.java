@@ -14,6 +14,9 @@ import org.slf4j.spi.LoggingEventBuilder;
  *
  * <p>A line stands alone: its subject and its facts are in the message, for most patterns print no
  * key-values.
+ *
+ * <p>Control characters in the message, the values and the exception are escaped here, so callers
+ * may pass untrusted text.
  */
 public final class GuardedLog {
   /** Takes the lines of a thread in place of slf4j. */
@@ -106,15 +109,18 @@ public final class GuardedLog {
     Diversion diversion = DIVERTED.get();
     if (diversion != null) {
       diversion.line(
-          level.name(), () -> text(whose, message, facts) + (cause == null ? "" : ": " + cause));
+          level.name(),
+          () ->
+              ControlCharacters.escape(
+                  text(whose, message, facts) + (cause == null ? "" : ": " + cause)));
       return;
     }
     boolean interrupted = Thread.currentThread().isInterrupted();
     try {
       if (logger.isEnabledForLevel(level)) {
         with(with(logger.atLevel(level), whose), facts)
-            .setCause(cause)
-            .log(text(whose, message, facts));
+            .setCause(EscapedException.ifNeeded(cause))
+            .log(ControlCharacters.escape(text(whose, message, facts)));
       }
     } catch (Throwable lost) { // there is nobody to tell: the work goes on
       clean(interrupted);
@@ -127,10 +133,16 @@ public final class GuardedLog {
     LoggingEventBuilder more = event;
     for (int i = 0; i + 1 < facts.length; i += 2) {
       if (facts[i + 1] != null) {
-        more = more.addKeyValue(String.valueOf(facts[i]), facts[i + 1]);
+        more = more.addKeyValue(String.valueOf(facts[i]), escapeValue(facts[i + 1]));
       }
     }
     return more;
+  }
+
+  /** Keeps the type of a harmless value, so that structured logs still show numbers as numbers. */
+  private static @Nullable Object escapeValue(@Nullable Object value) {
+    String text = String.valueOf(value);
+    return ControlCharacters.occurIn(text) ? ControlCharacters.escape(text) : value;
   }
 
   /** Such as {@code node n1, group main, term 3: snapshot taken (index=7, bytes=412)}. */

@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.directory;
 
+import io.bowline.raft.logging.ControlCharacters;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
@@ -193,6 +194,9 @@ final class RecoveryPlan {
   }
 
   private static void line(StringBuilder text, String name, @Nullable Object value) {
-    text.append(String.format(Locale.ROOT, "%-12s %s", name, value)).append('\n');
+    text.append(
+            String.format(
+                Locale.ROOT, "%-12s %s", name, ControlCharacters.escape(String.valueOf(value))))
+        .append('\n');
   }
 }

@@ -1,0 +1,66 @@
+package io.bowline.raft.logging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+import org.slf4j.event.EventRecordingLogger;
+import org.slf4j.event.SubstituteLoggingEvent;
+import org.slf4j.helpers.SubstituteLogger;
+
+/** Untrusted text cannot add lines or terminal escape sequences to the log. */
+class LogEscapingTest {
+  private static final String RAW = "x\033[2J\r\nERROR forged";
+  private static final String ESCAPED = "x\\u001b[2J\\r\\nERROR forged";
+
+  private final Queue<SubstituteLoggingEvent> events = new ArrayDeque<>();
+  private final GuardedLog log =
+      GuardedLog.over(
+          new EventRecordingLogger(new SubstituteLogger("test", events, false), events));
+
+  @Test
+  void escapesMessageAndValues() {
+    log.info(RAW, "reason", RAW);
+
+    assertThat(events.remove().getMessage())
+        .isEqualTo("reason=%s %s (reason=%s)", ESCAPED, ESCAPED, ESCAPED);
+  }
+
+  @Test
+  void escapesCausesAndSuppressedExceptionsEvenInACycle() {
+    Exception outer = new Exception("harmless");
+    Exception cause = new IllegalStateException(RAW, outer);
+    outer.initCause(cause);
+    cause.addSuppressed(new ArithmeticException(RAW));
+
+    log.error(outer, "halted");
+
+    Throwable logged = events.remove().getThrowable();
+    StringWriter trace = new StringWriter();
+    logged.printStackTrace(new PrintWriter(trace));
+    assertThat(trace.toString())
+        .contains("IllegalStateException: " + ESCAPED, "ArithmeticException: " + ESCAPED)
+        .doesNotContain(RAW);
+    assertThat(logged.getStackTrace()).isEqualTo(outer.getStackTrace());
+  }
+
+  @Test
+  void passesHarmlessExceptionUnchanged() {
+    Exception harmless = new Exception("größer als C:\\data");
+
+    log.error(harmless, "halted");
+
+    assertThat(events.remove().getThrowable()).isSameAs(harmless);
+  }
+
+  @Test
+  void escapesNonAsciiControlsOnlyOnce() {
+    String escaped = ControlCharacters.escape(new String(new char[] {0x9B, 0x2028, 0x202E, 'é'}));
+
+    assertThat(escaped).isEqualTo("\\u009b\\u2028\\u202eé");
+    assertThat(ControlCharacters.escape(escaped)).isEqualTo(escaped);
+  }
+}
