@@ -246,6 +246,7 @@ final class AdminService {
               .setVersion(VERSION)
               .setFeatureLevel(context.local.featureLevel())
               .setClockMillis(System.currentTimeMillis())
+              .addAllTlsProblems(context.gate.tlsProblems())
               .setConnections(context.lobby.clients.connections())
               .setStreams(context.lobby.clients.streams());
       return context.gate.isPlaintext() ? view : view.setCertificateDays(context.gate.daysLeft());

@@ -51,6 +51,11 @@ final class Certificates {
         new Caller(Caller.Role.valueOf(name.group(2).toUpperCase(Locale.ROOT)), name.group(3)));
   }
 
+  /** Whether the certificate has any {@code bowline://} name, even a malformed or ambiguous one. */
+  static boolean hasIdentity(X509Certificate certificate) {
+    return uris(certificate).stream().anyMatch(uri -> uri.startsWith("bowline://"));
+  }
+
   private static List<String> uris(X509Certificate certificate) {
     try {
       Collection<List<?>> all = certificate.getSubjectAlternativeNames();

@@ -12,8 +12,8 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.util.Comparator;
 import java.util.List;
-import java.util.function.Consumer;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -23,9 +23,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The files of a {@link Tls} as they were at one time, all fitting each other.
  *
- * @param own null for a client that has no certificate
+ * @param chain the certificates sent in a handshake, leaf first; empty for a client without any
+ * @param path the leaf and its issuers, including the trusted CA if the chain leads to one
  */
-record Credentials(SSLContext context, String cluster, @Nullable X509Certificate own) {
+record Credentials(
+    SSLContext context,
+    ClusterTrust trust,
+    List<X509Certificate> chain,
+    List<X509Certificate> path) {
   private static final int MOST_BYTES = 1 << 20;
 
   /** One file, and the setting that names it. */
@@ -77,7 +82,7 @@ record Credentials(SSLContext context, String cluster, @Nullable X509Certificate
   }
 
   /** Of certificate, key and authorities; throws a ConfigException that names all that is wrong. */
-  static Credentials of(Text certificate, Text key, Text authorities, Consumer<String> refused) {
+  static Credentials of(Text certificate, Text key, Text authorities, RepeatedWarnings warnings) {
     Problems problems = new Problems("Tls");
     List<X509Certificate> chain = certificate.parse(Pem::certificates, problems);
     PrivateKey secret =
@@ -91,34 +96,32 @@ record Credentials(SSLContext context, String cluster, @Nullable X509Certificate
         Certificates.FORM);
     problems.throwIfAny();
     String cluster = requireNonNull(name).cluster();
-    return new Credentials(
-        context(secret, requireNonNull(chain), requireNonNull(trusted), cluster, refused),
-        cluster,
-        chain.get(0));
+    return create(secret, requireNonNull(chain), requireNonNull(trusted), cluster, warnings);
   }
 
   /** Of authorities alone. */
-  static Credentials of(String cluster, Text authorities, Consumer<String> refused) {
+  static Credentials of(String cluster, Text authorities, RepeatedWarnings warnings) {
     Problems problems = new Problems("Tls");
     List<X509Certificate> trusted = authorities.parse(Pem::certificates, problems);
     problems.throwIfAny();
-    return new Credentials(
-        context(null, List.of(), requireNonNull(trusted), cluster, refused), cluster, null);
+    return create(null, List.of(), requireNonNull(trusted), cluster, warnings);
   }
 
-  private static SSLContext context(
+  private static Credentials create(
       @Nullable PrivateKey key,
       List<X509Certificate> chain,
       List<X509Certificate> trusted,
       String cluster,
-      Consumer<String> refused) {
+      RepeatedWarnings warnings) {
     try {
+      ClusterTrust trust = new ClusterTrust(trusted, cluster, warnings);
       SSLContext context = SSLContext.getInstance("TLSv1.3");
-      context.init(
-          key == null ? null : keys(key, chain),
-          new TrustManager[] {new ClusterTrust(trusted, cluster, refused)},
-          null);
-      return context;
+      context.init(key == null ? null : keys(key, chain), new TrustManager[] {trust}, null);
+      return new Credentials(
+          context,
+          trust,
+          chain,
+          chain.isEmpty() ? List.of() : CertificateChains.path(chain, trusted));
     } catch (GeneralSecurityException | IOException e) {
       throw new IllegalArgumentException("this JDK makes no TLS 1.3 of these files: " + e, e);
     }
@@ -139,6 +142,30 @@ record Credentials(SSLContext context, String cluster, @Nullable X509Certificate
 
   /** The holder; null without a certificate. */
   Certificates.@Nullable Name name() {
+    X509Certificate own = own();
     return own == null ? null : Certificates.name(own);
+  }
+
+  /** Returns the leaf certificate, or null for a client without one. */
+  @Nullable X509Certificate own() {
+    return chain.isEmpty() ? null : chain.get(0);
+  }
+
+  /** Returns the certificate on the path that expires first, or null if the path is empty. */
+  @Nullable X509Certificate firstToExpire() {
+    return path.stream().min(Comparator.comparing(X509Certificate::getNotAfter)).orElse(null);
+  }
+
+  /** Returns why peers would reject these credentials now, with the remedy, or null. */
+  @Nullable String problem() {
+    String problem = chain.isEmpty() ? null : trust.ownChainProblem(chain);
+    return problem == null
+        ? null
+        : "peers with the same CA file will reject the certificate of "
+            + Certificates.describe(chain.get(0))
+            + ": "
+            + problem
+            + ". Check the dates, the CA file, the intermediate certificates after the leaf,"
+            + " and the key usages (clientAuth, and for a node also serverAuth)";
   }
 }

@@ -141,6 +141,11 @@ final class Gate {
     return tls == null ? Double.POSITIVE_INFINITY : tls.daysLeft();
   }
 
+  /** Returns the problems of this side's TLS files; empty without TLS. */
+  List<String> tlsProblems() {
+    return tls == null ? List.of() : tls.problems();
+  }
+
   /** From now on until {@link #close} new files are taken. */
   synchronized void open() {
     if (tls != null) {
@@ -203,7 +208,9 @@ final class Gate {
    */
   private Caller client(Attributes connection, Metadata headers) throws Refused {
     String token = headers.get(AUTHORIZATION);
-    if (tokens != null && token != null && token.startsWith(BEARER)) {
+    if (tokens != null
+        && token != null
+        && token.regionMatches(/* ignoreCase= */ true, 0, BEARER, 0, BEARER.length())) {
       return new Caller(Caller.Role.CLIENT, nameOf(tokens, token.substring(BEARER.length())));
     }
     Caller caller = holder(connection);

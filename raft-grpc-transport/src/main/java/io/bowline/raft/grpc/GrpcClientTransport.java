@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcClientTransport implements ClientTransport {
   private static final int REPLY_HEADER_BYTES = 64 << 10;
 
+  private static final String INVALID_TOKEN =
+      "the token is not printable ASCII. If it comes from a file, strip the trailing line break";
+
   private final SharedChannels channels;
   private final Gate gate;
   private final @Nullable Supplier<String> token;
@@ -56,7 +59,16 @@ public final class GrpcClientTransport implements ClientTransport {
     if (closed) {
       throw new IllegalStateException("the client transport is closed");
     }
-    Metadata headers = headers();
+    Metadata headers = new Metadata();
+    if (token != null) {
+      String authorization = Gate.BEARER + token.get();
+      // gRPC drops an invalid header and logs its value, which would disclose the token.
+      if (authorization.chars().anyMatch(c -> c < ' ' || c > '~')) {
+        after(0, () -> listener.closed(INVALID_TOKEN));
+        return new Unopened();
+      }
+      headers.put(Gate.AUTHORIZATION, authorization);
+    }
     SharedChannels.Line line;
     try {
       line = channels.join(address);
@@ -74,7 +86,7 @@ public final class GrpcClientTransport implements ClientTransport {
     return connection;
   }
 
-  /** Of an address whose pause is not over. */
+  /** A connection that failed before it was dialed. */
   private static final class Unopened implements Connection {
     @Override
     public boolean send(List<ClientRequest> batch) {
@@ -98,14 +110,6 @@ public final class GrpcClientTransport implements ClientTransport {
     } catch (IllegalArgumentException e) {
       return e.getMessage();
     }
-  }
-
-  private Metadata headers() {
-    Metadata headers = new Metadata();
-    if (token != null) {
-      headers.put(Gate.AUTHORIZATION, Gate.BEARER + token.get());
-    }
-    return headers;
   }
 
   Gate gate() {
@@ -167,7 +171,8 @@ public final class GrpcClientTransport implements ClientTransport {
     /**
      * For nodes with an {@link Authenticator}; needs TLS.
      *
-     * @param current printable ASCII; asked for each new stream, and must not block
+     * @param current called for each new stream, and must not block. A token that is not printable
+     *     ASCII fails the connection attempt and is neither sent nor logged
      */
     public Builder token(Supplier<String> current) {
       token = current;

@@ -12,7 +12,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -22,9 +22,12 @@ import org.jspecify.annotations.Nullable;
  * bowline://CLUSTER/ROLE/NAME}, with the role {@code node}, {@code client} or {@code admin}.
  *
  * <p>While a transport uses it, the files are read again each second. New ones count for new
- * connections, and those that are open stay until their certificate expires. Files that do not fit
- * each other, or name another holder, are logged and change nothing. Safe from any thread;
- * transports may share one.
+ * connections, and those that are open stay until their certificate expires. New files are logged
+ * and ignored if they do not match each other, name another identity, or would replace a valid
+ * chain with one that fails validation against the CA file. An invalid chain at startup is logged
+ * but still used.
+ *
+ * <p>Thread-safe; transports may share one instance.
  */
 public final class Tls {
   private static final GuardedLog LOG = GuardedLog.of(Tls.class);
@@ -35,19 +38,26 @@ public final class Tls {
   private static final ScheduledThreadPoolExecutor READER = reader();
 
   private final List<Credentials.Source> sources;
-  private final BiFunction<List<Credentials.Text>, Consumer<String>, Credentials> parser;
+  private final BiFunction<List<Credentials.Text>, RepeatedWarnings, Credentials> parser;
   private final RepeatedWarnings warnings = new RepeatedWarnings(LOG, System::nanoTime);
   private volatile Credentials current;
   private List<Credentials.Text> lastRead;
   private Instant warnedAt = Instant.MIN;
 
+  /** Parsed from the latest files but not in use. Checked again because it may become valid. */
+  private @Nullable Credentials pending;
+
+  /** Why the latest files are not in use; null if they are. */
+  private volatile @Nullable String reloadProblem;
+
   private Tls(
       List<Credentials.Source> sources,
-      BiFunction<List<Credentials.Text>, Consumer<String>, Credentials> parser) {
+      BiFunction<List<Credentials.Text>, RepeatedWarnings, Credentials> parser) {
     this.sources = sources;
     this.parser = parser;
     this.lastRead = read();
-    this.current = parser.apply(lastRead, this::refused);
+    this.current = parser.apply(lastRead, warnings);
+    warnOfProblems();
   }
 
   /**
@@ -64,7 +74,7 @@ public final class Tls {
             new Credentials.Source("certificate", certificate),
             new Credentials.Source("key", key),
             new Credentials.Source("authorities", authorities)),
-        (files, refused) -> Credentials.of(files.get(0), files.get(1), files.get(2), refused));
+        (files, log) -> Credentials.of(files.get(0), files.get(1), files.get(2), log));
   }
 
   /**
@@ -76,18 +86,25 @@ public final class Tls {
   public static Tls trusting(ClusterId cluster, Path authorities) {
     return new Tls(
         List.of(new Credentials.Source("authorities", authorities)),
-        (files, refused) -> Credentials.of(cluster.value(), files.get(0), refused));
+        (files, log) -> Credentials.of(cluster.value(), files.get(0), log));
   }
 
   /**
-   * Until the certificate in use expires, for a gauge: below 0 if it has, infinite if there is
-   * none.
+   * Returns the days until the certificate in use or one of its issuers expires, whichever is
+   * first. The result is negative after that time, and infinite for a client without a certificate.
    */
   public double daysLeft() {
-    X509Certificate own = current.own();
-    return own == null
+    X509Certificate first = current.firstToExpire();
+    return first == null
         ? Double.POSITIVE_INFINITY
-        : Duration.between(Instant.now(), own.getNotAfter().toInstant()).toSeconds() / DAY_SECONDS;
+        : Duration.between(Instant.now(), first.getNotAfter().toInstant()).toSeconds()
+            / DAY_SECONDS;
+  }
+
+  /** Returns the problems of the credentials in use and of the latest reload, for operators. */
+  List<String> problems() {
+    return Stream.concat(Stream.ofNullable(current.problem()), Stream.ofNullable(reloadProblem))
+        .toList();
   }
 
   SSLContext context() {
@@ -112,7 +129,8 @@ public final class Tls {
 
   /** Has the files read again, until what is returned is run. */
   Runnable watch() {
-    ScheduledFuture<?> watching = READER.scheduleWithFixedDelay(this::look, 0, 1, TimeUnit.SECONDS);
+    ScheduledFuture<?> watching =
+        READER.scheduleWithFixedDelay(this::reload, 0, 1, TimeUnit.SECONDS);
     return () -> watching.cancel(false);
   }
 
@@ -120,57 +138,83 @@ public final class Tls {
     return sources.stream().map(Credentials.Source::read).toList();
   }
 
-  /** On the reader's thread alone. */
-  private void look() {
+  /** Reads the files and switches to them if they are acceptable. Call from one thread only. */
+  void reload() {
     List<Credentials.Text> files = read();
-    if (!files.equals(lastRead)) {
-      lastRead = files;
-      try {
-        take(parser.apply(files, this::refused));
-      } catch (RuntimeException e) {
-        LOG.warn(
-            null,
-            "the files of TLS have changed and are not taken, the last good ones stay: "
-                + e.getMessage(),
-            "holder",
-            name());
+    try {
+      if (!files.equals(lastRead)) {
+        lastRead = files;
+        pending = null; // Discard the previous candidate even if parsing fails.
+        pending = parser.apply(files, warnings);
       }
+      if (pending != null) {
+        switchIfAcceptable(pending);
+      }
+    } catch (RuntimeException e) {
+      rejectReload(String.valueOf(e.getMessage()));
     }
     warnOfExpiry();
   }
 
-  private void take(Credentials next) {
-    if (!Objects.equals(next.name(), name())) {
-      throw new IllegalArgumentException("they are of " + next.name());
-    }
-    X509Certificate own = next.own();
-    String untimely =
-        own == null || own.equals(current.own()) ? null : Certificates.untimely(own, Instant.now());
-    if (untimely != null) {
-      lastRead = List.of(); // its time may come
-      warnings.warnInSum("a new certificate is not taken", untimely);
+  private void switchIfAcceptable(Credentials next) {
+    String reason = reasonToReject(next);
+    if (reason != null) {
+      rejectReload(reason);
       return;
     }
     current = next;
-    LOG.info("the files of TLS were read anew: " + describeOwn());
+    pending = null;
+    reloadProblem = null;
+    LOG.info("reloaded the TLS files: " + describeOwn());
+    warnOfProblems();
   }
 
-  /** In the last tenth of its time: who renews by a schedule does so before. */
-  private void warnOfExpiry() {
-    X509Certificate own = current.own();
-    Instant now = Instant.now();
-    if (own != null && now.isAfter(warnedAt.plus(WARNED_AGAIN))) {
-      Instant end = own.getNotAfter().toInstant();
-      if (now.isAfter(
-          end.minus(Duration.between(own.getNotBefore().toInstant(), end).dividedBy(10)))) {
-        warnedAt = now;
-        LOG.warn(null, "renew the certificate: " + describeOwn());
-      }
+  private @Nullable String reasonToReject(Credentials next) {
+    if (!Objects.equals(next.name(), name())) {
+      return "the new certificate identifies " + next.name() + ". Use one for " + name();
+    }
+    X509Certificate leaf = next.own();
+    boolean newLeafOutsideValidity =
+        leaf != null
+            && !leaf.equals(current.own())
+            && Certificates.untimely(leaf, Instant.now()) != null;
+    // If the current chain fails validation too, peers may trust a CA that this side does not, such
+    // as a separate CA for clients. Rejecting renewals would then let a working certificate expire.
+    return newLeafOutsideValidity || current.problem() == null ? next.problem() : null;
+  }
+
+  private void rejectReload(String reason) {
+    String problem = "TLS reload rejected, the previous files stay in use: " + reason;
+    if (!problem.equals(reloadProblem)) {
+      reloadProblem = problem;
+      LOG.warn(null, problem, "holder", name());
     }
   }
 
-  private void refused(String sentence) {
-    warnings.warnInSum("TLS", sentence);
+  private void warnOfProblems() {
+    String problem = current.problem();
+    if (problem != null) {
+      LOG.warn(null, problem);
+    }
+    X509Certificate leaf = current.own();
+    if (leaf != null) {
+      current.trust().warnIfCa(leaf);
+    }
+  }
+
+  /** Warns in the last tenth of a certificate's lifetime; scheduled renewals happen before that. */
+  private void warnOfExpiry() {
+    X509Certificate first = current.firstToExpire();
+    Instant now = Instant.now();
+    if (first != null && now.isAfter(warnedAt.plus(WARNED_AGAIN))) {
+      Instant end = first.getNotAfter().toInstant();
+      Duration lifetime = Duration.between(first.getNotBefore().toInstant(), end);
+      if (now.isAfter(end.minus(lifetime.dividedBy(10)))) {
+        warnedAt = now;
+        LOG.warn(
+            null, "renew the certificate of " + Certificates.describe(first), "holder", name());
+      }
+    }
   }
 
   private static ScheduledThreadPoolExecutor reader() {

@@ -16,9 +16,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
@@ -51,12 +53,52 @@ final class Authority {
   private final KeyPair keys = pair("EC");
   private final String pem;
 
+  /** The PEM certificates that follow an issued leaf; empty for a root CA. */
+  private final String intermediates;
+
   Authority(String name) throws Exception {
+    this.intermediates = "";
     this.name = new X500Name("CN=" + name);
     this.pem =
         signed(
             begin(this.name, keys, -100, 100)
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(true)));
+  }
+
+  private Authority(Authority parent, String name, int from, int to, String... uris)
+      throws Exception {
+    this.name = new X500Name("CN=" + name);
+    this.pem =
+        parent.signed(
+            parent
+                .begin(this.name, keys, from, to, uris)
+                .addExtension(Extension.basicConstraints, true, new BasicConstraints(true)));
+    this.intermediates = pem + parent.intermediates;
+  }
+
+  /** Issues a CA:TRUE certificate that is valid between the given days, counted from now. */
+  Authority subordinate(String name, int from, int to, String... uris) throws Exception {
+    return new Authority(this, name, from, to, uris);
+  }
+
+  /** Writes this subordinate's own chain and key. */
+  Held asLeaf(Path directory) throws IOException {
+    return write(directory, intermediates, keys);
+  }
+
+  /** Issues a leaf that has the subject and key of {@code original}. */
+  Held issueLookalike(Path directory, Authority original, String uri) throws Exception {
+    return write(
+        directory, signed(begin(original.name, original.keys, -1, 30, uri)), original.keys);
+  }
+
+  /** Issues a leaf with a single extended key usage. */
+  Held issueFor(KeyPurposeId usage, Path directory, String uri) throws Exception {
+    KeyPair own = pair("EC");
+    X509v3CertificateBuilder certificate =
+        begin(new X500Name("CN=somebody"), own, -1, 30, uri)
+            .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(usage));
+    return write(directory, signed(certificate) + intermediates, own);
   }
 
   /** Valid from yesterday for a month; it trusts this authority. */
@@ -67,7 +109,27 @@ final class Authority {
   /** Valid between those days, counted from now; whom it trusts stays as it is. */
   Held issue(Path directory, String kind, int from, double to, String... uris) throws Exception {
     KeyPair own = pair(kind);
-    X509v3CertificateBuilder certificate = begin(new X500Name("CN=somebody"), own, from, to);
+    X509v3CertificateBuilder certificate = begin(new X500Name("CN=somebody"), own, from, to, uris);
+    return write(directory, signed(certificate) + intermediates, own);
+  }
+
+  private static Held write(Path directory, String chain, KeyPair own) throws IOException {
+    Held held = Held.in(directory);
+    replace(held.certificate, chain);
+    replace(held.key, pem("PRIVATE KEY", own.getPrivate().getEncoded()));
+    return held;
+  }
+
+  private X509v3CertificateBuilder begin(
+      X500Name subject, KeyPair of, int from, double to, String... uris) throws IOException {
+    X509v3CertificateBuilder certificate =
+        new JcaX509v3CertificateBuilder(
+            name,
+            BigInteger.valueOf(SERIALS.incrementAndGet()),
+            day(from),
+            day(to),
+            subject,
+            of.getPublic());
     if (uris.length > 0) {
       GeneralName[] names =
           Stream.of(uris)
@@ -75,20 +137,7 @@ final class Authority {
               .toArray(GeneralName[]::new);
       certificate.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
     }
-    Held held = Held.in(directory);
-    replace(held.certificate, signed(certificate));
-    replace(held.key, pem("PRIVATE KEY", own.getPrivate().getEncoded()));
-    return held;
-  }
-
-  private X509v3CertificateBuilder begin(X500Name subject, KeyPair of, int from, double to) {
-    return new JcaX509v3CertificateBuilder(
-        name,
-        BigInteger.valueOf(SERIALS.incrementAndGet()),
-        day(from),
-        day(to),
-        subject,
-        of.getPublic());
+    return certificate;
   }
 
   private static Date day(double fromNow) {

@@ -13,6 +13,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.transport.LocalNode;
+import io.grpc.Attributes;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Those who come to a node with TLS and do not belong: none reaches its host, and the node says
@@ -309,5 +311,44 @@ class StrangersTest {
     await().until(() -> !told.closed.isEmpty());
     assertThat(told.opened).isTrue();
     assertThat(told.closed.element()).contains("has expired: dial again");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"secret\n", "secret\r\n", "\0secret", "secreté"})
+  void malformedTokenFailsWithoutBeingSentOrQuoted(String token) throws Exception {
+    TestHost node = node("n1", builder -> builder.authenticator(any -> Optional.empty()));
+    Tls anonymous = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
+
+    assertThat(
+            refusal(
+                GrpcClientTransport.builder().tls(anonymous).token(() -> token),
+                node.transport.address()))
+        .contains("not printable ASCII")
+        .doesNotContain("secret");
+  }
+
+  @Test
+  void bearerSchemeIsCaseInsensitive() throws Exception {
+    Gate gate = new Gate(tls("test/node/n1"), Optional::of, Authorizer.ALL_GROUPS);
+    Metadata headers = new Metadata();
+    headers.put(Gate.AUTHORIZATION, "bearer shop");
+
+    assertThat(gate.caller(Gate.Door.CLIENT, Attributes.EMPTY, headers))
+        .isEqualTo(new Caller(Caller.Role.CLIENT, "shop"));
+  }
+
+  @Test
+  void leafWithCaFlagConnectsButCannotIssueIdentities() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    Authority client = ours.subordinate("shop", -1, 30, "bowline://test/client/shop");
+    Tls own = client.asLeaf(directory.resolve("own")).trusting(ours).tls();
+    Tls issued = client.issue(directory, "bowline://test/node/n2").trusting(ours).tls();
+
+    answer(GrpcClientTransport.builder().tls(own), node, TestHost.GROUP);
+    refusal(GrpcClientTransport.builder().tls(issued), node.transport.address());
+
+    assertThat(node.requests).hasValue(1);
+    assertThat(ofTls.of("CA:TRUE", "client 'shop'")).as("from the client and the node").hasSize(2);
+    assertThat(ofTls.of("is refused", "an issuer carries a Bowline identity")).isNotEmpty();
   }
 }

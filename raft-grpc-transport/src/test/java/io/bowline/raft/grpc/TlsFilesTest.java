@@ -87,10 +87,9 @@ class TlsFilesTest {
       try {
         await().until(() -> !warnings.of("renew the certificate", "node 'n1'").isEmpty());
         authority.issue(directory, "EC", -1, 40, "bowline://test/node/n2");
-        await().until(() -> !warnings.of("are not taken", "they are of node 'n2'").isEmpty());
+        await().until(() -> !warnings.of("reload rejected", "identifies node 'n2'").isEmpty());
         authority.issue(directory, "EC", 1, 50, N1);
-        await()
-            .until(() -> !warnings.of("a new certificate is not taken", "not valid yet").isEmpty());
+        await().until(() -> !warnings.of("reload rejected", "not valid yet").isEmpty());
         assertThat(tls.daysLeft()).isLessThan(6);
 
         authority.issue(directory, "EC", -1, 60, N1);
