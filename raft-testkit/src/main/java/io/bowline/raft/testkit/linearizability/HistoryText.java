@@ -18,6 +18,9 @@ import java.util.Map;
  * A call without a return is one of unknown outcome; its line says all. Empty lines and lines that
  * begin with {@code #} say nothing. Times and hints are not kept, the order is.
  *
+ * <p>Whitespace around a line and a leading byte order mark are ignored. If a value ends in
+ * whitespace, a backslash precedes its last character.
+ *
  * @param <I> what is asked
  * @param <O> what is answered
  */
@@ -61,20 +64,26 @@ public final class HistoryText<I, O> {
   }
 
   private static String escape(String text) {
-    return text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r");
+    String escaped = text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r");
+    int last = escaped.length() - 1;
+    return last >= 0 && Character.isWhitespace(escaped.charAt(last))
+        ? escaped.substring(0, last) + '\\' + escaped.charAt(last)
+        : escaped;
   }
 
   /**
    * Reads what {@link #format} wrote.
    *
    * @return in the order of the calls
-   * @throws IllegalArgumentException naming the line that says something else
+   * @throws IllegalArgumentException if a line is malformed, or if the text has no operations,
+   *     because an empty history would pass every check
    */
   public List<Operation<I, O>> parse(String text) {
     Map<String, Integer> places = new HashMap<>();
     List<Operation<I, O>> history = new ArrayList<>();
     long position = 0;
-    for (String line : text.lines().toList()) {
+    for (String line :
+        text.replaceFirst("^\\uFEFF", "").lines().map(String::stripLeading).toList()) {
       position++;
       if (line.isBlank() || line.startsWith("#")) {
         continue;
@@ -85,40 +94,50 @@ public final class HistoryText<I, O> {
         throw new IllegalArgumentException("line " + position + ": " + e.getMessage(), e);
       }
     }
+    if (history.isEmpty()) {
+      throw new IllegalArgumentException(
+          "the history has no operations: expected lines such as '1 client 0 asks c1 get'");
+    }
     return history;
   }
 
   private void add(
       String line, long position, Map<String, Integer> places, List<Operation<I, O>> history) {
-    String[] words = line.split(" ", 5);
-    if (words.length == 5 && words[1].equals("client") && words[3].equals("asks")) {
+    String[] words = line.split("\\s", 5);
+    if (words.length >= 4 && words[1].equals("client") && words[3].equals("asks")) {
       if (places.put(words[0], history.size()) != null) {
         throw new IllegalArgumentException("operation " + words[0] + " is asked twice");
       }
-      I input = inputs.parse(unescape(words[4]));
+      I input = inputs.parse(words.length == 4 ? "" : unescape(words[4]));
       history.add(Operation.unknown(Integer.parseInt(words[2]), input, position));
       return;
     }
-    String[] parts = line.split(" ", 3);
+    String[] parts = line.split("\\s", 3);
     Integer place = places.get(parts[0]);
-    if (parts.length < 3 || !parts[1].equals("gets") || place == null) {
+    if (parts.length < 2 || !parts[1].equals("gets") || place == null) {
       throw new IllegalArgumentException("neither a call nor the return of one: " + line);
     }
     Operation<I, O> asked = history.get(place);
     if (asked.isKnown()) {
       throw new IllegalArgumentException("operation " + parts[0] + " is answered twice");
     }
-    O output = outputs.parse(unescape(parts[2]));
+    O output = outputs.parse(parts.length == 2 ? "" : unescape(parts[2]));
     history.set(
         place,
         Operation.completed(asked.client(), asked.input(), output, asked.invoked(), position));
   }
 
+  /** Decodes a value and drops its unescaped trailing whitespace. */
   private static String unescape(String text) {
     StringBuilder plain = new StringBuilder();
-    for (int i = 0; i < text.length(); i++) {
+    int end = text.stripTrailing().length();
+    for (int i = 0; i < end; i++) {
       char c = text.charAt(i);
-      if (c == '\\' && i + 1 < text.length()) {
+      if (c == '\\') {
+        if (i + 1 == text.length()) {
+          throw new IllegalArgumentException(
+              "'" + text + "' ends in a backslash: double it, or restore the space after it");
+        }
         i++;
         char next = text.charAt(i);
         plain.append(next == 'n' ? '\n' : next == 'r' ? '\r' : next);

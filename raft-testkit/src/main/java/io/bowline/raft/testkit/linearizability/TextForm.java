@@ -62,7 +62,7 @@ public interface TextForm<T> {
       @Override
       public Call parse(String text) {
         List<String> words = new ArrayList<>();
-        for (String word : text.split(" ", -1)) {
+        for (String word : text.split(" +", -1)) {
           words.add(unword(word));
         }
         if (words.size() < 2) {

@@ -47,4 +47,44 @@ class HistoryTextTest {
             Operation.unknown(3, Call.of("read"), 3));
     assertThatThrownBy(() -> first.returned("ok")).isInstanceOf(IllegalStateException.class);
   }
+
+  @Test
+  void ignoresWhitespaceAndByteOrderMarkFromEditors() {
+    String clean = "1 client 0 asks c add 5\n1 gets 5\n2 client 0 asks d get\n2 gets \n";
+
+    assertThat(
+            List.of(
+                clean.replace("\n", " \n"),
+                clean.replace("\n", "\t \r\n"),
+                clean.replace(" \n", "\n"),
+                clean.replace("add ", "add  "),
+                clean.indent(2),
+                "\uFEFF" + clean))
+        .allSatisfy(edited -> assertThat(text.parse(edited)).isEqualTo(text.parse(clean)));
+  }
+
+  @Test
+  void preservesWhitespaceThatBelongsToValue() {
+    for (String value : List.of("", " ", " a  ", "a\t", "a\\", "a\\ ", "a \n")) {
+      List<Operation<Call, String>> history =
+          List.of(Operation.completed(0, Call.of("put", value), value, 1, 2));
+      String written = text.format(history);
+
+      assertThat(text.parse(written)).isEqualTo(history);
+      assertThat(text.parse(written.replace("\n", "  \n"))).isEqualTo(history);
+    }
+  }
+
+  @Test
+  void rejectsValueWhoseEscapedSpaceWasTrimmed() {
+    assertThatThrownBy(() -> text.parse("1 client 0 asks c get\n1 gets a\\\n"))
+        .hasMessageContainingAll("line 2", "ends in a backslash");
+  }
+
+  @Test
+  void rejectsHistoryWithoutOperations() {
+    for (String empty : List.of("", " \n", "# only a comment\n")) {
+      assertThatThrownBy(() -> text.parse(empty)).hasMessageContaining("no operations");
+    }
+  }
 }
