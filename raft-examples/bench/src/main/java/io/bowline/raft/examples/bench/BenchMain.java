@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
@@ -66,16 +67,14 @@ final class BenchMain implements Callable<Integer> {
   List<String> jvm = List.of();
 
   public static void main(String[] args) {
-    // the build hands all over as one argument
-    List<String> words = new ArrayList<>();
-    for (String arg : args) {
-      for (String word : arg.split(" ", -1)) {
-        if (!word.isEmpty()) {
-          words.add(word);
-        }
-      }
-    }
-    System.exit(new CommandLine(new BenchMain()).execute(words.toArray(new String[0])));
+    System.exit(new CommandLine(new BenchMain()).execute(words(args)));
+  }
+
+  /** Splits at whitespace only if the whole command line is one argument, as Maven passes it. */
+  static String[] words(String... args) {
+    return args.length == 1
+        ? Stream.of(args[0].split("\\s", -1)).filter(word -> !word.isEmpty()).toArray(String[]::new)
+        : args;
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
 import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.logging.ControlCharacters;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
@@ -97,7 +98,8 @@ abstract class ClientCommands {
     for (Map.Entry<String, String> node : nodes.entrySet()) {
       String said = said(node.getValue());
       served |= said.startsWith("leads");
-      System.out.println(node.getKey() + " " + node.getValue() + " " + said);
+      System.out.println(
+          node.getKey() + " " + node.getValue() + " " + ControlCharacters.escape(said));
     }
     return served ? 0 : 1;
   }
@@ -106,10 +108,14 @@ abstract class ClientCommands {
     try (RaftClient<Command, List<Count>> client = client(nodes.values())) {
       Outcome<List<Count>> outcome = question.ask(client);
       if (outcome instanceof Outcome.Committed<List<Count>> done) {
-        done.reply().forEach(count -> System.out.println(count.value() + " " + count.name()));
+        done.reply()
+            .forEach(
+                count ->
+                    System.out.println(
+                        count.value() + " " + ControlCharacters.escape(count.name())));
         return 0;
       }
-      System.err.println(outcome);
+      System.err.println(ControlCharacters.escape(outcome.toString()));
       return 1;
     }
   }

@@ -53,7 +53,7 @@ final class AdminCommand extends ChangeCommands {
               remote.group,
               () -> remote.survey(admin),
               event ->
-                  System.out.println(
+                  Terminal.println(
                       remote.isJson() ? LiveView.json(event) : StatusTables.event(event)))) {
         Thread.sleep(watch.span().toMillis());
       }

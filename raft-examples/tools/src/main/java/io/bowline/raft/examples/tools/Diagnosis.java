@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The things that are wrong in a survey, each in a sentence with the way out. */
@@ -23,6 +24,8 @@ final class Diagnosis {
   private static final long LAG_BYTES = 16 << 20;
   private static final long APPLY_LAG = 100_000;
   private static final long LEAST_DISK_BYTES = 1 << 30;
+  private static final Pattern CERTIFICATE_REJECTED =
+      Pattern.compile("the certificate of .* is refused");
 
   private final List<String> findings = new ArrayList<>();
 
@@ -47,10 +50,14 @@ final class Diagnosis {
       HostView host = answer.host();
       when(
           host == null,
-          "%s does not answer (%s): start it, or replace the member",
+          "%s does not answer (%s): %s",
           answer.address(),
-          answer.failure());
+          answer.failure(),
+          CERTIFICATE_REJECTED.matcher(answer.failure()).find()
+              ? "the node is running, so check its certificate chain and the CA file in --tls"
+              : "start it, or replace the member");
       if (host != null) {
+        host.getTlsProblemsList().forEach(problem -> findings.add(host.getNode() + ": " + problem));
         long ahead = answer.clockAheadMillis();
         when(
             Math.abs(ahead) > CLOCK_MILLIS,
@@ -60,7 +67,7 @@ final class Diagnosis {
             ahead > 0 ? "ahead of" : "behind");
         when(
             host.hasCertificateDays() && host.getCertificateDays() < CERTIFICATE_DAYS,
-            "the certificate of %s expires in %.1f days: replace its files",
+            "the certificate chain of %s expires in %.1f days: replace its files",
             host.getNode(),
             host.getCertificateDays());
       }

@@ -29,11 +29,11 @@ final class DoctorCommand implements Callable<Integer> {
     }
     List<String> findings = Diagnosis.of(survey);
     if (remote.isJson()) {
-      System.out.println(
+      Terminal.println(
           new GsonBuilder().disableHtmlEscaping().create().toJson(Map.of("findings", findings)));
     } else {
-      findings.forEach(finding -> System.out.println("- " + finding));
-      System.out.println(
+      findings.forEach(finding -> Terminal.println("- " + finding));
+      Terminal.println(
           "nodes that answer: "
               + survey.hosts().size()
               + ", groups: "

@@ -37,16 +37,16 @@ final class Facts {
     } else {
       List<String> words = new ArrayList<>();
       all.forEach((name, value) -> words.add(name + " " + value));
-      System.out.println(String.join("  ", words));
+      Terminal.println(String.join("  ", words));
     }
   }
 
   void print(boolean json) {
     if (json) {
-      System.out.println(GSON.toJson(all));
+      Terminal.println(GSON.toJson(all));
     } else {
       all.forEach(
-          (name, value) -> System.out.println(String.format(Locale.ROOT, "%-12s %s", name, value)));
+          (name, value) -> Terminal.println(String.format(Locale.ROOT, "%-12s %s", name, value)));
     }
   }
 }

@@ -36,7 +36,7 @@ final class FoundingCommand implements Callable<Integer> {
     try {
       identity = SegmentedStorage.identityOf(directory);
     } catch (StorageException e) {
-      spec.commandLine().getErr().println(e.getMessage());
+      Terminal.printError(spec, e.getMessage());
       return NOT_READ;
     }
     print(identity);

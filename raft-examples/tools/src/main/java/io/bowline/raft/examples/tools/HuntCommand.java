@@ -31,7 +31,11 @@ import picocli.CommandLine.Spec;
       "was stopped. Exit code: 0 all found, 1 not all, 2 wrong usage."
     })
 final class HuntCommand implements Callable<Integer> {
-  @Option(names = "--only", split = ",", description = "Ids of bugs, such as E1,R7; default: all.")
+  @Option(
+      names = "--only",
+      split = "\\s*,\\s*",
+      splitSynopsisLabel = ",",
+      description = "Ids of bugs, such as E1,R7; default: all.")
   List<String> only = List.of();
 
   @Option(

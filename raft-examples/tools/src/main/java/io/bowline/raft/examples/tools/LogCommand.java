@@ -221,6 +221,6 @@ final class LogCommand {
   }
 
   private void say(IOException e) {
-    spec.commandLine().getErr().println(e.getMessage());
+    Terminal.printError(spec, e.getMessage());
   }
 }

@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
 final class MutantsCommand implements Callable<Integer> {
   @Option(
       names = "--packages",
-      split = ",",
+      split = "\\s*,\\s*",
+      splitSynopsisLabel = ",",
       defaultValue = "core,runtime,storage",
       description = "Of io.bowline.raft in raft-core.")
   List<String> packages = List.of();

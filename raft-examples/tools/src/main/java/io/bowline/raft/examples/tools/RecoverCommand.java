@@ -85,10 +85,10 @@ final class RecoverCommand implements Callable<Integer> {
       }
       return DONE;
     } catch (DirectoryRefusedException e) {
-      spec.commandLine().getErr().println(e.reason() + ": " + e.getMessage());
+      Terminal.printError(spec, e.reason() + ": " + e.getMessage());
       return REFUSED;
     } catch (StorageException e) {
-      spec.commandLine().getErr().println(e.getMessage());
+      Terminal.printError(spec, e.getMessage());
       return FAILED;
     }
   }

@@ -33,7 +33,8 @@ final class Remote {
 
   @Option(
       names = "--nodes",
-      split = ",",
+      split = "\\s*,\\s*",
+      splitSynopsisLabel = ",",
       scope = ScopeType.INHERIT,
       paramLabel = "HOST:PORT",
       defaultValue = "${env:BOWLINE_NODES}",
@@ -109,13 +110,13 @@ final class Remote {
 
   /** Beside the results. */
   void progress(String line) {
-    spec.commandLine().getErr().println(line);
+    Terminal.printError(spec, line);
   }
 
   /** Prints it; its exit code. */
   int tell(AdminOutcome outcome) {
     String reason = outcome.getReason().isEmpty() ? "" : " " + outcome.getReason();
-    System.out.println(
+    Terminal.println(
         isJson()
             ? LiveView.json(outcome)
             : outcome.getKind().name().toLowerCase(Locale.ROOT)

@@ -46,10 +46,10 @@ final class RenewCommand implements Callable<Integer> {
           .print(false);
       return RENEWED;
     } catch (DirectoryRefusedException e) {
-      spec.commandLine().getErr().println(e.reason() + ": " + e.getMessage());
+      Terminal.printError(spec, e.reason() + ": " + e.getMessage());
       return REFUSED;
     } catch (StorageException e) {
-      spec.commandLine().getErr().println(e.getMessage());
+      Terminal.printError(spec, e.getMessage());
       return FAILED;
     }
   }

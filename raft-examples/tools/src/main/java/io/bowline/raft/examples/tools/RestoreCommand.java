@@ -76,7 +76,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
     try {
       Restoration.Result done = restore(wish);
-      made.note(backup, group, node + " at " + address, spec.commandLine().getErr()::println);
+      made.note(backup, group, node + " at " + address, line -> Terminal.printError(spec, line));
       Facts.of(done.identity())
           .add("founding", String.valueOf(done.identity().founding().id()))
           .add("from", done.from())
@@ -87,16 +87,16 @@ final class RestoreCommand implements Callable<Integer> {
     } catch (DirectoryRefusedException | StorageException e) {
       return refuse(String.valueOf(e.getMessage()));
     } catch (IOException e) {
-      spec.commandLine().getErr().println(backup + " cannot be read: " + e);
+      Terminal.printError(spec, backup + " cannot be read: " + e);
       return FAILED;
     }
   }
 
   private int refuse(String why) {
     if (output == Remote.Format.json) {
-      System.out.println(LiveView.json(Errand.refused("NOT_RESTORED", why)));
+      Terminal.println(LiveView.json(Errand.refused("NOT_RESTORED", why)));
     } else {
-      spec.commandLine().getErr().println(why);
+      Terminal.printError(spec, why);
     }
     return REFUSED;
   }

@@ -49,7 +49,12 @@ final class SimulateCommand implements Callable<Integer> {
       description = "One seed again, or a plan that --shrink has written.")
   @Nullable String replay;
 
-  @Option(names = "--only", split = ",", paramLabel = "AREA", description = "Faults of: " + AREAS)
+  @Option(
+      names = "--only",
+      split = "\\s*,\\s*",
+      splitSynopsisLabel = ",",
+      paramLabel = "AREA",
+      description = "Faults of: " + AREAS)
   List<String> only = List.of();
 
   @Option(

@@ -48,11 +48,11 @@ final class SnapshotCommand {
     try {
       all = SnapshotInspector.look(directory, verifies);
     } catch (StorageException e) {
-      spec.commandLine().getErr().println(e.getMessage());
+      Terminal.printError(spec, e.getMessage());
       return NOT_READ;
     }
     if (all.isEmpty()) {
-      spec.commandLine().getErr().println(directory + " holds no snapshot");
+      Terminal.printError(spec, directory + " holds no snapshot");
       return NOT_READ;
     }
     all.forEach(found -> print(found, verifies));

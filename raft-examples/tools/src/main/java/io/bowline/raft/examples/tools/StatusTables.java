@@ -22,7 +22,7 @@ final class StatusTables {
     if (survey.hosts().isEmpty()) {
       return remote.tell(Errand.silence(survey));
     } else if (remote.isJson()) {
-      System.out.println(LiveView.json(survey));
+      Terminal.println(LiveView.json(survey));
       return Remote.DONE;
     }
     Table nodes =
@@ -65,7 +65,7 @@ final class StatusTables {
         .filter(answer -> answer.host() == null)
         .forEach(answer -> notes.add(answer.address() + " does not answer: " + answer.failure()));
     nodes.print();
-    notes.forEach(System.out::println);
+    notes.forEach(Terminal::println);
     return Remote.DONE;
   }
 
@@ -77,10 +77,10 @@ final class StatusTables {
     for (List<Survey.Seen> all : survey.groups().values()) {
       GroupView view = all.get(0).group();
       if (remote.isJson()) {
-        System.out.println(LiveView.json(view));
+        Terminal.println(LiveView.json(view));
         continue;
       }
-      System.out.println(
+      Terminal.println(
           "group "
               + view.getGroup()
               + ", membership of index "

@@ -1,5 +1,6 @@
 package io.bowline.raft.examples.tools;
 
+import io.bowline.raft.logging.ControlCharacters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -18,7 +19,11 @@ final class Table {
   /** What is empty is shown as a dash. */
   void add(Object... cells) {
     rows.add(
-        Stream.of(cells).map(String::valueOf).map(cell -> cell.isEmpty() ? "-" : cell).toList());
+        Stream.of(cells)
+            .map(String::valueOf)
+            .map(ControlCharacters::escape)
+            .map(cell -> cell.isEmpty() ? "-" : cell)
+            .toList());
   }
 
   void print() {

@@ -1,7 +1,6 @@
 package io.bowline.raft.examples.tools;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.regex.Pattern;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -28,6 +27,9 @@ import picocli.CommandLine.Command;
     },
     description = "An operator's work on running nodes and stopped directories, and the simulator.")
 final class ToolsMain {
+  private static final Pattern QUOTED = Pattern.compile("\"([^\"]*)\"|'([^']*)'");
+  private static final Pattern WORD = Pattern.compile("(?:" + QUOTED.pattern() + "|\\S)++");
+
   private ToolsMain() {}
 
   public static void main(String[] args) {
@@ -38,16 +40,18 @@ final class ToolsMain {
     return new CommandLine(new ToolsMain());
   }
 
-  /** The build hands all over as one argument. */
+  /**
+   * Returns the arguments as the shell passed them, unless the whole command line is one argument,
+   * as with Maven's {@code -Dtools="simulate --minutes 10"}. That argument is split at whitespace
+   * outside quotes.
+   */
   static String[] words(String[] args) {
-    List<String> words = new ArrayList<>();
-    for (String arg : args) {
-      for (String word : arg.split(" ", -1)) {
-        if (!word.isEmpty()) {
-          words.add(word);
-        }
-      }
+    if (args.length != 1) {
+      return args;
     }
-    return words.toArray(new String[0]);
+    return WORD.matcher(args[0])
+        .results()
+        .map(word -> QUOTED.matcher(word.group()).replaceAll("$1$2"))
+        .toArray(String[]::new);
   }
 }

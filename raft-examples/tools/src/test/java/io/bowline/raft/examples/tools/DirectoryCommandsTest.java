@@ -56,7 +56,7 @@ class DirectoryCommandsTest {
   }
 
   private Output tools(String command) {
-    return Output.of(ToolsMain.words(new String[] {command, temp.toString()}));
+    return Output.of(ToolsMain.words(new String[] {command + " '" + temp + "'"}));
   }
 
   private void ends(String command, int exit, String saying) {

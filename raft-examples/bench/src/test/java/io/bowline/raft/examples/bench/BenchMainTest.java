@@ -1,0 +1,15 @@
+package io.bowline.raft.examples.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class BenchMainTest {
+  @Test
+  void splitsOnlyASingleArgument() {
+    assertThat(BenchMain.words("--jvm", "-Xmx1g -Xms1g")).containsExactly("--jvm", "-Xmx1g -Xms1g");
+    assertThat(BenchMain.words("endurance  --minutes 10"))
+        .containsExactly("endurance", "--minutes", "10");
+    assertThat(BenchMain.words("")).isEmpty();
+  }
+}
