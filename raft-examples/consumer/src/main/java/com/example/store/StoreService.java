@@ -95,6 +95,10 @@ final class StoreService {
   private static void serve(RaftClient<String, String> client, HttpExchange exchange)
       throws IOException {
     try (exchange) {
+      if (exchange.getRequestHeaders().containsKey("Origin")) {
+        respond(exchange, 403, "requests from web pages are not allowed");
+        return;
+      }
       String key = exchange.getRequestURI().getPath().substring(1);
       String value = new String(exchange.getRequestBody().readNBytes(64 << 10), UTF_8);
       Outcome<String> outcome =

@@ -34,7 +34,7 @@ final class HttpFace implements AutoCloseable {
     this.writers = ThreadLocal.withInitial(shards::writer);
     this.http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
     http.setExecutor(threads);
-    http.createContext("/", this::serve);
+    http.createContext("/", this::serve).getFilters().add(new CrossSiteFilter());
     http.start();
   }
 

@@ -1,5 +1,6 @@
 package io.bowline.raft.examples.shards;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,7 +11,11 @@ import io.bowline.raft.testkit.linearizability.HistoryRecorder;
 import io.bowline.raft.testkit.linearizability.HistoryText;
 import io.bowline.raft.testkit.linearizability.LinearizabilityChecker;
 import io.bowline.raft.testkit.linearizability.Models;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -217,5 +222,25 @@ class ScaleOutTest {
     assertThat(ask("POST", "/keys/colour", "7")).isEqualTo("200 7");
     assertThat(ask("PUT", slot, "z")).isEqualTo("400 there is no shard 'z': make it first");
     assertThat(ask("GET", "/metrics", "")).contains("bowline_commit_index", "group=\"b\"");
+  }
+
+  @Test
+  void rejectsRequestsFromWebPages() throws Exception {
+    found();
+
+    assertThat(statusLine("POST /slots", "Host: localhost\r\nOrigin: http://site.example"))
+        .contains("403");
+    assertThat(statusLine("GET /map", "Host: localhost.site.example")).contains("403");
+    assertThat(statusLine("GET /map", "Host: localhost:" + port)).contains("200");
+  }
+
+  /** Uses a socket because {@link HttpClient} does not let callers set the Host header. */
+  private String statusLine(String request, String headers) throws Exception {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket
+          .getOutputStream()
+          .write((request + " HTTP/1.1\r\n" + headers + "\r\n\r\n").getBytes(UTF_8));
+      return new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8)).readLine();
+    }
   }
 }

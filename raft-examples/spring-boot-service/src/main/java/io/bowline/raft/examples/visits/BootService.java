@@ -30,7 +30,7 @@ class BootService {
     return new Replicated<>(new Visits(), Codec.utf8(), Codec.int64());
   }
 
-  @PostMapping("/visits/{guest}")
+  @PostMapping(path = "/visits/{guest}", headers = "!Origin") // Web pages must not write.
   CompletableFuture<ResponseEntity<String>> visit(@PathVariable String guest) {
     return group.submit(guest).thenApply(BootService::response);
   }

@@ -65,6 +65,10 @@ final class PlainService implements AutoCloseable {
   }
 
   private void answer(HttpExchange exchange) throws IOException {
+    if (exchange.getRequestHeaders().containsKey("Origin")) {
+      respond(exchange, 403, "requests from web pages are not allowed");
+      return;
+    }
     String guest = exchange.getRequestURI().getPath().substring("/visits/".length());
     boolean writes = exchange.getRequestMethod().equals("POST");
     Outcome<Long> outcome =

@@ -91,6 +91,16 @@ class VisitsServiceTest {
     return response.statusCode() + " " + response.body().strip();
   }
 
+  private int postFromWebPage(int number) throws Exception {
+    URI uri = URI.create("http://127.0.0.1:" + ports.get(number + 2) + "/visits/ann");
+    HttpRequest request =
+        HttpRequest.newBuilder(uri)
+            .header("Origin", "http://site.example")
+            .POST(HttpRequest.BodyPublishers.noBody())
+            .build();
+    return http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
+  }
+
   private void awaitReady(int number) {
     await()
         .atMost(PATIENCE)
@@ -109,6 +119,7 @@ class VisitsServiceTest {
     running.add(new PlainService(members, member(3), directory.resolve("n3"), ports.get(5), true));
     awaitReady(1);
     for (int number = 1; number <= 3; number++) {
+      assertThat(postFromWebPage(number)).isBetween(400, 499);
       assertThat(ask(number, "POST", "/visits/ann")).isEqualTo("200 " + number);
       assertThat(ask(number % 3 + 1, "GET", "/visits/ann")).isEqualTo("200 " + number);
     }
