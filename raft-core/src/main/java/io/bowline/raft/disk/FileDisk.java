@@ -2,11 +2,7 @@ package io.bowline.raft.disk;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -18,9 +14,7 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
@@ -32,14 +26,6 @@ import java.util.stream.Stream;
  * closes that channel, as the JDK has it: never interrupt a thread that writes.
  */
 public final class FileDisk implements Disk {
-  private static final int MAX_HOLDER_BYTES = 1024;
-
-  /**
-   * The holder of each lock in this process. POSIX locks belong to a process, and closing any
-   * descriptor of the file drops them: a second taker must be refused before it opens the file.
-   */
-  private static final Map<Path, String> HELD = new ConcurrentHashMap<>();
-
   private final boolean mayPassCache;
 
   /** The files of this machine. */
@@ -127,7 +113,7 @@ public final class FileDisk implements Disk {
     requireNoLink(file); // says it in words; the option holds it
     Set<OpenOption> all = new HashSet<>(List.of(options));
     all.add(LinkOption.NOFOLLOW_LINKS);
-    return FileChannel.open(file, all, owned(file, "rw-------"));
+    return OpenRetry.open(() -> FileChannel.open(file, all, owned(file, "rw-------")));
   }
 
   private static void requireNoLink(Path file) throws IOException {
@@ -161,7 +147,8 @@ public final class FileDisk implements Disk {
       return; // a directory cannot be opened there; NTFS journals its names by itself
     }
     boolean interrupted = InterruptFlag.takeAway();
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+    try (FileChannel channel =
+        OpenRetry.open(() -> FileChannel.open(directory, StandardOpenOption.READ))) {
       channel.force(true);
     } finally {
       InterruptFlag.giveBack(interrupted);
@@ -175,78 +162,11 @@ public final class FileDisk implements Disk {
 
   /** Whether this process holds that lock. */
   public static boolean isHeldHere(Path lock) throws IOException {
-    return HELD.containsKey(real(lock));
-  }
-
-  private static Path real(Path file) throws IOException {
-    Path parent = file.toAbsolutePath().normalize().getParent();
-    return parent == null ? file : parent.toRealPath().resolve(file.getFileName());
+    return LockFile.isHeldByThisProcess(lock);
   }
 
   @Override
   public Closeable lock(Path file, String holder) throws IOException {
-    Path real = real(file);
-    ProcessHandle process = ProcessHandle.current();
-    String text =
-        holder
-            + ", pid "
-            + process.pid()
-            + process.info().startInstant().map(start -> ", started " + start).orElse("");
-    String other = HELD.putIfAbsent(real, text);
-    if (other != null) {
-      throw heldBy(real, other);
-    }
-    boolean taken = false;
-    boolean interrupted = InterruptFlag.takeAway();
-    try {
-      Closeable lock = lockFile(real, text);
-      taken = true;
-      return lock;
-    } finally {
-      InterruptFlag.giveBack(interrupted);
-      if (!taken) {
-        HELD.remove(real);
-      }
-    }
-  }
-
-  private static Closeable lockFile(Path file, String text) throws IOException {
-    FileChannel channel =
-        channel(file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-    boolean keep = false;
-    try {
-      FileLock lock = channel.tryLock();
-      if (lock == null) {
-        throw heldBy(file, holder(channel));
-      }
-      channel.truncate(0);
-      channel.write(ByteBuffer.wrap((text + "\n").getBytes(StandardCharsets.UTF_8)), 0);
-      keep = true;
-    } catch (OverlappingFileLockException e) {
-      // Another class loader's copy of this class holds it. The channel stays open on purpose:
-      // closing it would drop the lock of that other one.
-      keep = true;
-      throw heldBy(file, "another class loader of this process");
-    } finally {
-      if (!keep) {
-        channel.close();
-      }
-    }
-    return () -> {
-      if (channel.isOpen()) {
-        channel.close();
-        HELD.remove(file);
-      }
-    };
-  }
-
-  private static String holder(FileChannel channel) throws IOException {
-    byte[] text = new byte[MAX_HOLDER_BYTES];
-    int length = channel.read(ByteBuffer.wrap(text), 0);
-    return new String(text, 0, Math.max(length, 0), StandardCharsets.UTF_8).strip();
-  }
-
-  private static IOException heldBy(Path file, String holder) {
-    return new IOException(file + " is held by " + (holder.isEmpty() ? "an unnamed one" : holder));
+    return LockFile.acquire(file, holder);
   }
 }

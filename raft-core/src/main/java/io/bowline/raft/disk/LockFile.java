@@ -1,0 +1,193 @@
+package io.bowline.raft.disk;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * An exclusive lock on a file, held until it is closed or its process exits.
+ *
+ * <p>The operating system's lock is not enough: POSIX releases it when the process closes
+ * <i>any</i> descriptor of the file, as a backup job in the same JVM does. The holder therefore
+ * also writes an owner record into the file, and removes it on release. A process that obtains the
+ * system lock still backs off if the record names a running process.
+ *
+ * <p>The record includes the start time of the process, so a reused PID does not block a restart,
+ * and the file's inode, so a copy of the file is not locked. A holder on another machine or in
+ * another PID namespace is not visible, and is protected by the system lock alone.
+ *
+ * <p>Thread-safe.
+ */
+final class LockFile implements Closeable {
+  private static final int MAX_CONTENT_BYTES = 4096;
+  private static final Pattern OWNER_RECORD = Pattern.compile("(?m)^owner (\\d{1,18}) .*\n");
+  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+
+  /** Index of {@code starttime} in {@code /proc/PID/stat}, counted from the process state. */
+  private static final int START_TIME_FIELD = 19;
+
+  /**
+   * The holder of each lock in this process. A second caller must be refused before it opens the
+   * file, because closing it again would release the system lock.
+   */
+  private static final Map<Path, String> HELD = new ConcurrentHashMap<>();
+
+  private final Path file;
+  private final FileChannel channel;
+  private final int recordOffset;
+
+  private LockFile(Path file, FileChannel channel, int recordOffset) {
+    this.file = file;
+    this.channel = channel;
+    this.recordOffset = recordOffset;
+  }
+
+  static boolean isHeldByThisProcess(Path file) throws IOException {
+    return HELD.containsKey(realPath(file));
+  }
+
+  /** Implements {@link Disk#lock}. */
+  static LockFile acquire(Path path, String holder) throws IOException {
+    Path file = realPath(path);
+    ProcessHandle process = ProcessHandle.current();
+    String description =
+        holder
+            + ", pid "
+            + process.pid()
+            + process.info().startInstant().map(start -> ", started " + start).orElse("");
+    String other = HELD.putIfAbsent(file, description);
+    if (other != null) {
+      throw heldBy(file, other);
+    }
+    LockFile lock = null;
+    boolean interrupted = InterruptFlag.takeAway();
+    try {
+      lock = lock(file, description, process.pid());
+      return lock;
+    } finally {
+      InterruptFlag.giveBack(interrupted);
+      if (lock == null) {
+        HELD.remove(file);
+      }
+    }
+  }
+
+  private static LockFile lock(Path file, String description, long pid) throws IOException {
+    FileChannel channel =
+        FileDisk.channel(
+            file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+    boolean keepOpen = false;
+    try {
+      boolean locked = channel.tryLock() != null;
+      String previous = read(channel);
+      if (!locked || isOwnedByAnotherProcess(file, previous, pid)) {
+        throw heldBy(file, previous.lines().findFirst().orElse("an unknown process"));
+      }
+      String firstLine = description + "\n";
+      ByteBuffer content = UTF_8.encode(firstLine + ownerRecord(file, pid).orElse(""));
+      channel.truncate(0);
+      while (content.hasRemaining()) {
+        channel.write(content, content.position());
+      }
+      keepOpen = true;
+      return new LockFile(file, channel, firstLine.getBytes(UTF_8).length);
+    } catch (OverlappingFileLockException e) {
+      keepOpen = true; // Closing this channel would release the holder's system lock.
+      throw heldBy(file, "another class loader of this process, or under another path");
+    } finally {
+      if (!keepOpen) {
+        channel.close();
+      }
+    }
+  }
+
+  private static boolean isOwnedByAnotherProcess(Path file, String content, long ownPid)
+      throws IOException {
+    Matcher record = OWNER_RECORD.matcher(content);
+    if (!record.find()) {
+      return false;
+    }
+    long pid = Long.parseLong(record.group(1));
+    return pid != ownPid && ownerRecord(file, pid).equals(Optional.of(record.group()));
+  }
+
+  /** Returns the record that a process would write into the file; empty if it is not running. */
+  private static Optional<String> ownerRecord(Path file, long pid) throws IOException {
+    Object inode = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
+    if (inode == null) {
+      return Optional.empty(); // Windows, where closing another handle does not release a lock.
+    }
+    return startTime(pid).map(start -> "owner " + pid + " " + start + " " + inode + "\n");
+  }
+
+  /**
+   * Returns an opaque start time; empty if the process is not running. On Linux, {@link
+   * ProcessHandle} is unsuitable: its start time moves when the clock is set, and it reports a
+   * killed process as alive until the parent has reaped it.
+   */
+  private static Optional<String> startTime(long pid) throws IOException {
+    if (!Files.isReadable(BOOT_ID)) {
+      return ProcessHandle.of(pid)
+          .flatMap(process -> process.info().startInstant())
+          .map(Object::toString);
+    }
+    Path statFile = Path.of("/proc", Long.toString(pid), "stat");
+    String stat;
+    try {
+      stat = Files.readString(statFile, ISO_8859_1);
+    } catch (IOException e) {
+      if (Files.isReadable(statFile)) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+    String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+    boolean exited = fields[0].equals("Z") || fields[0].equals("X");
+    return exited
+        ? Optional.empty()
+        : Optional.of(Files.readAllLines(BOOT_ID).get(0) + "+" + fields[START_TIME_FIELD]);
+  }
+
+  private static String read(FileChannel channel) throws IOException {
+    ByteBuffer content = ByteBuffer.allocate(MAX_CONTENT_BYTES);
+    channel.read(content, 0);
+    return UTF_8.decode(content.flip()).toString();
+  }
+
+  private static Path realPath(Path file) throws IOException {
+    Path parent = file.toAbsolutePath().normalize().getParent();
+    return parent == null ? file : parent.toRealPath().resolve(file.getFileName());
+  }
+
+  private static IOException heldBy(Path file, String holder) {
+    return new IOException(file + " is held by " + holder);
+  }
+
+  @Override
+  public synchronized void close() throws IOException {
+    if (!channel.isOpen()) {
+      return;
+    }
+    boolean interrupted = InterruptFlag.takeAway();
+    try (channel) {
+      channel.truncate(recordOffset);
+    } finally {
+      HELD.remove(file);
+      InterruptFlag.giveBack(interrupted);
+    }
+  }
+}
