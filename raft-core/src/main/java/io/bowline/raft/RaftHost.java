@@ -2,6 +2,7 @@ package io.bowline.raft;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
@@ -14,6 +15,7 @@ import io.bowline.raft.runtime.NodeEnvironment;
 import io.bowline.raft.runtime.NodeMetrics;
 import io.bowline.raft.runtime.SimulatorDoor;
 import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.Transport;
 import java.io.IOException;
@@ -88,6 +90,9 @@ public final class RaftHost implements AutoCloseable {
    * Opens a directory for many groups, and makes it if there is none; blocks while its log is read.
    * A host may have several, one on each disk.
    *
+   * <p>Use this method for the first start only, and {@link #resumeDirectory} afterwards: this one
+   * cannot tell an unmounted disk from a new one.
+   *
    * @param path of this host alone
    * @param options of its log, whose blocks always begin at multiples of 4096
    * @param factory describes its groups
@@ -97,6 +102,35 @@ public final class RaftHost implements AutoCloseable {
   public HostDirectory directory(Path path, StorageOptions options, GroupFactory factory)
       throws RaftException {
     return HostDirectory.open(this, path, options, factory);
+  }
+
+  /**
+   * Opens a host directory that must already exist, and blocks while its log is read. If the path
+   * is wrong or the disk is not mounted, this method fails and writes nothing.
+   *
+   * @param path a directory that {@link #directory} created for this host
+   * @param options the options of its log
+   * @param factory describes its groups
+   * @return the directory, open until this host is closed; {@link HostDirectory#resumeAll} opens
+   *     its groups
+   * @throws RaftException with {@link RaftException.Reason#NO_DIRECTORY} if there is no host
+   *     directory; also if it is in use, belongs to another node or cluster, or is corrupt
+   */
+  public HostDirectory resumeDirectory(Path path, StorageOptions options, GroupFactory factory)
+      throws RaftException {
+    nodes.requireOpen();
+    try {
+      if (!SharedLog.exists(environment().disk(), path)) {
+        throw new RaftException(
+            RaftException.Reason.NO_DIRECTORY,
+            path
+                + " holds no host directory. Check the path and that the disk is mounted;"
+                + " on a first start, create it with RaftHost.directory");
+      }
+    } catch (StorageException e) {
+      throw RaftException.of(e);
+    }
+    return directory(path, options, factory);
   }
 
   /**

@@ -1,21 +1,30 @@
 package io.bowline.raft.disk;
 
 import java.io.IOException;
+import java.io.SyncFailedException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a full disk from a failure (durability D-e). The JDK hands on the words of the C library,
- * and no number. Words that are not recognised count as a failure, for to wait would be the worse
- * mistake.
+ * Recognizes disk errors that report a shortage (durability D-e). A {@link StorageException} or
+ * {@link SyncFailedException} has already been classified by the operation that failed, and its
+ * text is never consulted. For other errors the JDK provides only the C library's message; an
+ * unrecognized one counts as a failure.
  */
 final class DiskError {
   private DiskError() {}
 
   /** Whether it goes away by itself or by an operator's hand: no room, no descriptors. */
   static boolean waits(IOException error) {
+    for (Throwable at = error; at != null; at = at.getCause()) {
+      if (at instanceof SyncFailedException) {
+        return false;
+      } else if (at instanceof StorageException classified) {
+        return classified.retryable();
+      }
+    }
     return isNoSpace(error) || isNoDescriptors(error);
   }
 

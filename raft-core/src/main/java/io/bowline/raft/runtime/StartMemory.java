@@ -49,7 +49,9 @@ final class StartMemory {
 
   /** The newest start seen of that directory. */
   @Nullable StartPair of(Incarnation directory) {
-    return durable.get(directory);
+    // The groups of a host directory overwrite one shared record, so each must check against it.
+    StartPair shared = storage.sharedBootId(directory);
+    return shared != null ? shared : durable.get(directory);
   }
 
   /** Whether a start cannot follow the one that is remembered: it is a copy's. */

@@ -44,6 +44,19 @@ public interface RaftStorage extends AutoCloseable {
   Map<Incarnation, StartPair> remembered();
 
   /**
+   * Returns the newest boot ID of a peer's directory that any group sharing this storage has made
+   * durable, even if this group has never met the peer. The handshake checks the peer against it
+   * before calling {@link #remember}, so that a restored copy cannot overwrite the shared record.
+   * Called from any thread; must not block. A storage that wraps another must forward this call.
+   *
+   * @param peer the incarnation of the peer's replica
+   * @return {@code null} if none is known or, by default, if groups do not share boot IDs
+   */
+  default @Nullable StartPair sharedBootId(Incarnation peer) {
+    return null;
+  }
+
+  /**
    * Keeps the newest start of an incarnation. Where {@link #MOST_REMEMBERED} others are kept, the
    * one whose start was given longest ago makes place, of those that are no members.
    *
@@ -56,7 +69,8 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Writes down that this directory is a copy (identity 12): it takes no more writes, and is never
-   * opened again by this incarnation.
+   * opened again by this incarnation. In a host directory, this fences every replica that was
+   * copied together with this one.
    *
    * @param why for the operator, with the node that said so
    * @throws StorageException if it is not durable now

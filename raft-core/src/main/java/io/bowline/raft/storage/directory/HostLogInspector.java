@@ -5,6 +5,7 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.shared.Inspection;
+import io.bowline.raft.storage.shared.SharedLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,6 +27,7 @@ public final class HostLogInspector {
   public HostLogInspector(Path directory) throws StorageException {
     this.directory = directory;
     DirectoryInspector.requireNotHeld(directory.resolve(SegmentedStorage.LOCK));
+    DirectoryInspector.requireNotHeld(directory.resolve(SharedLog.OWNER_FILE));
     try {
       if (!Inspection.isHostDirectory(disk, directory)) {
         throw new StorageException(

@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.ErrorClassifyingDisk;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
@@ -51,7 +52,7 @@ public final class SegmentedStorage implements StorageProvider {
    * @param background runs the tasks that prepare room ahead of the log writer
    */
   public SegmentedStorage(Disk disk, Path directory, StorageOptions options, Executor background) {
-    this.disk = disk;
+    this.disk = new ErrorClassifyingDisk(disk);
     this.directory = directory;
     this.options = options;
     this.background = background;
@@ -141,7 +142,8 @@ public final class SegmentedStorage implements StorageProvider {
     try {
       lock = disk.lock(directory.resolve(LOCK), holder);
     } catch (IOException e) {
-      throw failed("is in use: stop its holder, or choose another directory", e);
+      throw failed(
+          "cannot be locked. If it is in use: stop its holder, or choose another directory", e);
     }
     boolean opened = false;
     try {

@@ -78,7 +78,7 @@ public final class SegmentedLog {
     this.outline = log.outline();
     this.index = log.index();
     this.files = new OpenSegments(disk);
-    this.spares = new SpareFiles(disk, directory);
+    this.spares = new SpareFiles(disk, directory, poison);
     this.sealed = new SealedSegments(log.sealed(), spares, background, index, files);
     this.reader = new ReadBack(log.index(), files);
     this.rules = new AppendRules(outline, reader);

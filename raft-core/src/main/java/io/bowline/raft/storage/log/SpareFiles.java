@@ -1,6 +1,8 @@
 package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.Poison;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.logging.GuardedLog;
 import java.io.IOException;
@@ -22,19 +24,24 @@ final class SpareFiles {
 
   private final Disk disk;
   private final Path directory;
+  private final Poison poison;
 
   private final ArrayDeque<Path> files = new ArrayDeque<>(); // guarded by itself
 
-  SpareFiles(Disk disk, Path directory) {
+  SpareFiles(Disk disk, Path directory, Poison poison) {
     this.disk = disk;
     this.directory = directory;
+    this.poison = poison;
   }
 
   /**
    * Takes a file out of the log, durably: before that nobody may write into it. It may be asked
-   * again for a file with which it failed. One thread at a time.
+   * again for a file with which it failed, unless the fsync failed. One thread at a time.
    */
   void retire(Segment gone) throws IOException {
+    if (poison.isSet()) {
+      throw new StorageException(gone.path() + " is kept until a restart, because the log failed");
+    }
     Path spare = directory.resolve(NextSegment.name(gone.header().number(), NextSegment.READY));
     boolean isWanted = isShort();
     if (disk.exists(gone.path())) {
@@ -44,7 +51,11 @@ final class SpareFiles {
         disk.delete(gone.path());
       }
     }
-    disk.syncDirectory(directory);
+    try {
+      disk.syncDirectory(directory);
+    } catch (IOException e) {
+      throw StorageException.isRetryable(e) ? e : poison.by(e);
+    }
     if (disk.exists(spare)) {
       synchronized (files) {
         files.add(spare);

@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.locks.ReentrantLock;
@@ -78,7 +79,7 @@ final class Zeros {
     try {
       long lacking = wholeUnits(end) - reached;
       if (lacking > 0 && room < lacking + SPARE_ROOM) {
-        throw new IOException(
+        throw StorageException.full(
             "No space left for " + lacking + " bytes and a reserve: " + room + " bytes are free");
       }
       granted = Math.max(reached, wholeUnits(end));

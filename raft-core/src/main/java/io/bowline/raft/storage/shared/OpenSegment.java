@@ -1,7 +1,6 @@
 package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.StorageException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.random.RandomGenerator;
@@ -75,11 +74,7 @@ final class OpenSegment implements Closeable {
               before.directory(), before.number() + 1, random.nextLong(), lastBlock + 1, lastBlock);
       made = new Begun(header, segments.create(header));
       next = made;
-      try {
-        made.file().force();
-      } catch (IOException e) {
-        throw new StorageException("the force of a new segment failed: " + e.getMessage());
-      }
+      made.file().force();
     }
     segments.begins(made.header().number(), lastBlock);
     segments.sealed(open.header().number(), filled);

@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.ErrorClassifyingDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.logging.GuardedLog;
@@ -24,6 +25,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +38,9 @@ import org.jspecify.annotations.Nullable;
 public final class SharedLog implements AutoCloseable {
   private static final GuardedLog LOG = GuardedLog.of(SharedLog.class);
   private static final String SNAPSHOTS = "snapshots";
+
+  /** A second lock file, which keeps other processes out after someone has deleted LOCK. */
+  public static final String OWNER_FILE = "owner";
 
   /**
    * The parts of the world that it needs.
@@ -49,8 +55,13 @@ public final class SharedLog implements AutoCloseable {
   final GroupCommit commit;
   final Start start;
 
-  /** Its own: two groups that draw alike would be one. */
-  final RandomGenerator random;
+  final ReplicaIdentities identities;
+
+  /**
+   * Held exclusively to fence the directory, and shared to open a replica or change its identity,
+   * so that no replica misses a fence or overwrites it.
+   */
+  final ReadWriteLock fenceLock = new ReentrantReadWriteLock();
 
   private final OpenSegment open;
   private final Cleaner cleaner;
@@ -67,7 +78,7 @@ public final class SharedLog implements AutoCloseable {
     this.segments = segments;
     this.lock = lock;
     this.segmentBytes = segmentBytes;
-    this.random =
+    RandomGenerator random =
         () -> {
           synchronized (world) {
             return world.random().nextLong();
@@ -75,6 +86,7 @@ public final class SharedLog implements AutoCloseable {
         };
     this.start = new Start(segments);
     this.contents = start.read();
+    this.identities = new ReplicaIdentities(segments.head(), contents.values, random);
     this.open = start.reopen(segmentBytes, random);
     this.commit = new GroupCommit(open, world.writer(), new Heard());
     this.cleaner = new Cleaner(segments, open, contents, commit, world.background(), segmentBytes);
@@ -88,35 +100,95 @@ public final class SharedLog implements AutoCloseable {
   public static SharedLog open(
       Path directory, ClusterId cluster, NodeId node, StorageOptions options, World world)
       throws StorageException {
-    Disk disk = world.disk();
+    Disk disk = new ErrorClassifyingDisk(world.disk());
     try {
+      // Refuse a wrong directory before writing to it. The check is repeated under the lock.
+      readHead(disk, directory, cluster, node);
       disk.createDirectories(directory.resolve(Segments.LOG));
-      Closeable lock = disk.lock(directory.resolve("LOCK"), "node " + node);
+      Closeable lock = lock(disk, directory, "node " + node);
+      SharedLog log = null;
       try {
-        Segments segments = new Segments(disk, directory, head(directory, cluster, node, world));
-        SharedLog log = new SharedLog(segments, lock, world, options.segmentBytes());
-        log.removeSnapshotsOfTheDestroyed();
+        Head found = readHead(disk, directory, cluster, node);
+        long nonce = world.random().nextLong();
+        Head head =
+            found != null
+                ? found.started(nonce)
+                : new Head(
+                    cluster,
+                    node,
+                    world.random().nextLong(),
+                    Identity.Starts.first(nonce),
+                    1,
+                    0,
+                    0);
+        List<String> snapshotOwners = disk.list(directory.resolve(SNAPSHOTS));
+        log =
+            new SharedLog(new Segments(disk, directory, head), lock, world, options.segmentBytes());
+        log.removeSnapshotsOfTheDestroyed(snapshotOwners);
         return log;
-      } catch (IOException e) {
-        lock.close();
-        throw e;
+      } finally {
+        if (log == null) {
+          lock.close();
+        }
       }
     } catch (IOException e) {
       throw StorageException.of(directory + " cannot be opened", e);
     }
   }
 
-  private static Head head(Path directory, ClusterId cluster, NodeId node, World world)
-      throws IOException {
-    long nonce = world.random().nextLong();
-    if (!world.disk().exists(directory.resolve(Head.NAME))) {
-      return new Head(
-          cluster, node, world.random().nextLong(), Identity.Starts.first(nonce), 1, 0, 0);
+  /** Returns whether {@code directory} has an identity file. Writes nothing. */
+  public static boolean exists(Disk disk, Path directory) throws StorageException {
+    try {
+      return disk.exists(directory.resolve(Head.NAME));
+    } catch (IOException e) {
+      throw StorageException.of(directory + " cannot be read", e);
     }
-    Head found = Head.read(world.disk(), directory);
+  }
+
+  private static Closeable lock(Disk disk, Path directory, String holder) throws IOException {
+    Closeable first = disk.lock(directory.resolve("LOCK"), holder);
+    try {
+      Closeable second = disk.lock(directory.resolve(OWNER_FILE), holder);
+      return () -> {
+        try (first) {
+          second.close();
+        }
+      };
+    } catch (IOException | RuntimeException e) {
+      first.close();
+      throw e;
+    }
+  }
+
+  /** Reads and checks the identity file; returns null if the directory is new. */
+  private static @Nullable Head readHead(Disk disk, Path directory, ClusterId cluster, NodeId node)
+      throws IOException {
+    if (!exists(disk, directory)) {
+      if (!disk.list(directory.resolve(SNAPSHOTS)).isEmpty()) {
+        throw Segments.damage(
+            directory.resolve(Head.NAME), "the file is missing, but the directory holds snapshots");
+      }
+      return null;
+    }
+    Head found = Head.read(disk, directory);
     Identity.requireSame(directory.toString(), "cluster", found.cluster().value(), cluster.value());
     Identity.requireSame(directory.toString(), "node", found.node().value(), node.value());
-    return found.started(nonce);
+    return found;
+  }
+
+  /** Fences {@code copy} and every replica that was copied with it, whether open or not. */
+  void fence(Incarnation copy, String reason) throws StorageException {
+    fenceLock.writeLock().lock();
+    try {
+      try {
+        identities.fence(copy.high(), reason, commit);
+      } finally {
+        // Running replicas must stop even if the fence could not be written.
+        opened().forEach(storage -> storage.onFenced(copy, reason));
+      }
+    } finally {
+      fenceLock.writeLock().unlock();
+    }
   }
 
   /** The groups that it holds, open or not. */
@@ -169,11 +241,11 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  private void removeSnapshotsOfTheDestroyed() throws IOException {
+  private void removeSnapshotsOfTheDestroyed(List<String> snapshotOwners) {
     Set<String> living = new TreeSet<>();
     contents.groups().values().forEach(log -> living.add(log.owner.toString()));
-    for (String name : segments.disk.list(segments.directory.resolve(SNAPSHOTS))) {
-      if (name.matches("[0-9a-f]{32}") && !living.contains(name)) {
+    for (String name : snapshotOwners) {
+      if (identities.wasIssuedHere(name) && !living.contains(name)) {
         removeSnapshots(name);
       }
     }

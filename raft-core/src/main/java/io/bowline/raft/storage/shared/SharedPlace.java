@@ -74,8 +74,7 @@ record SharedPlace(SharedLog directory, GroupId group) implements StorageProvide
     }
     Head head = directory.segments.head();
     Contents contents = directory.contents;
-    Incarnation owner =
-        new Incarnation(head.id(), directory.random.nextLong() | 1); // 0 is the directory's
+    Incarnation owner = directory.identities.newIncarnation();
     byte[] identity =
         Forms.encode(Identity.begun(head.cluster(), group, head.node(), owner, list, begins, 0));
     GroupLog log = new GroupLog(owner, LogShape.EMPTY, new Extents(), contents.liveBytes);
@@ -96,6 +95,7 @@ record SharedPlace(SharedLog directory, GroupId group) implements StorageProvide
     Identity.requireSame(toString(), "group", group.value(), id.value());
     Identity.requireSame(toString(), "node", head.node().value(), node.value());
     directory.take(group);
+    directory.fenceLock.readLock().lock();
     try {
       GroupLog log = opening.open();
       Identity identity = identity(log);
@@ -106,6 +106,8 @@ record SharedPlace(SharedLog directory, GroupId group) implements StorageProvide
     } catch (IOException e) {
       directory.release(group);
       throw StorageException.of(this + " cannot be opened", e);
+    } finally {
+      directory.fenceLock.readLock().unlock();
     }
   }
 

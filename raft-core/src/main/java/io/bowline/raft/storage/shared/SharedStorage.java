@@ -65,8 +65,19 @@ final class SharedStorage implements RaftStorage {
 
   /** What an earlier life of the group in this process has given up may be on its way. */
   private void settle() throws IOException {
-    snapshots.settle();
     SnapshotMeta newest = snapshots.newest();
+    // A term is durable before any snapshot of that term (durability O2).
+    if (newest != null && newest.last().term() > found.term()) {
+      throw new StorageException(
+          directory.place(identity.group())
+              + " has a snapshot of term "
+              + newest.last().term()
+              + ", but its stored term is "
+              + found.term()
+              + ": the log is older than the snapshots and may lack a vote. "
+              + StorageException.COPIES);
+    }
+    snapshots.settle();
     if (newest != null && !log.holds(newest.last())) { // durability D-i
       commit.await(reset(newest, any -> {}));
     } else if (commit.isWriting(owner)) {
@@ -81,19 +92,35 @@ final class SharedStorage implements RaftStorage {
 
   @Override
   public synchronized void saveFounding(Founding next) throws StorageException {
-    replace(identity.movedTo(next));
+    requireOpen();
+    directory.fenceLock.readLock().lock();
+    try {
+      Identity moved = identity.movedTo(next);
+      commit.await(value(Kind.IDENTITY, Forms.encode(moved), any -> {}));
+      identity = moved;
+    } finally {
+      directory.fenceLock.readLock().unlock();
+    }
   }
 
   @Override
   public synchronized void fence(String why) throws StorageException {
-    replace(identity.fencedBecause(why));
-    poison.by(new StorageException("it is fenced: " + identity.fence()));
+    requireOpen();
+    directory.fence(owner, why);
   }
 
-  private void replace(Identity next) throws StorageException {
-    requireOpen();
-    commit.await(value(Kind.IDENTITY, Forms.encode(next), any -> {}));
-    identity = next;
+  /**
+   * Stops this replica if it was copied together with {@code copy}. Called under the fence lock.
+   */
+  void onFenced(Incarnation copy, String reason) {
+    if (owner.high() != copy.high() || identity.fenced()) {
+      return;
+    }
+    identity = identity.fencedBecause(reason);
+    IOException cause = poison.by(new StorageException("the host directory is fenced: " + reason));
+    if (!owner.equals(copy)) { // The replica that asked for the fence halts by itself.
+      failed(cause);
+    }
   }
 
   private void requireOpen() throws StorageException {
@@ -115,6 +142,11 @@ final class SharedStorage implements RaftStorage {
   @Override
   public Map<Incarnation, StartPair> remembered() {
     return remembered.all();
+  }
+
+  @Override
+  public @Nullable StartPair sharedBootId(Incarnation peer) {
+    return directory.contents.start(peer);
   }
 
   @Override

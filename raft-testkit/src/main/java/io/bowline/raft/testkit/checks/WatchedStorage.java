@@ -99,6 +99,11 @@ public final class WatchedStorage implements RaftStorage {
   }
 
   @Override
+  public @Nullable StartPair sharedBootId(Incarnation peer) {
+    return storage.sharedBootId(peer);
+  }
+
+  @Override
   public @Nullable Incarnation remember(
       Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
     @Nullable Incarnation[] forgotten = new Incarnation[1];

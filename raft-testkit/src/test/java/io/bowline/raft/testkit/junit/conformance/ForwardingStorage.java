@@ -90,6 +90,11 @@ class ForwardingStorage implements RaftStorage {
   }
 
   @Override
+  public @Nullable StartPair sharedBootId(Incarnation peer) {
+    return storage.sharedBootId(peer);
+  }
+
+  @Override
   public @Nullable Incarnation remember(
       Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
     return storage.remember(of, pair, isMember);

@@ -1,0 +1,103 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.storage.Identity;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+
+/**
+ * Issues incarnations to the replicas of a host directory, and fences them together.
+ *
+ * <p>Peers remember one boot ID for all incarnations that share their high 64 bits, the
+ * <i>prefix</i>. If one replica turns out to be a restored copy, so are all replicas with its
+ * prefix. Their replacements need a new prefix, or peers would take them for the same copy.
+ *
+ * <p>The first prefix is the directory's ID. Later prefixes keep the high 32 bits of that ID, by
+ * which the directory recognizes its own snapshots. The current prefix is not stored: a restart
+ * adopts that of its unfenced replicas, or draws a new one if there are none.
+ *
+ * <p>Guarded by {@link SharedLog#fenceLock}.
+ */
+final class ReplicaIdentities {
+  private final Head head;
+  private final Values values;
+  private final RandomGenerator random;
+  private long prefix;
+
+  ReplicaIdentities(Head head, Values values, RandomGenerator random) {
+    this.head = head;
+    this.values = values;
+    this.random = random;
+    this.prefix = head.starts().counter() == 1 ? head.id() : recoverPrefix();
+  }
+
+  private long recoverPrefix() {
+    TreeSet<Long> usable = new TreeSet<>();
+    TreeSet<Long> fenced = new TreeSet<>();
+    for (Identity identity : stored()) {
+      (identity.fenced() ? fenced : usable).add(identity.incarnation().high());
+    }
+    usable.removeAll(fenced); // Earlier releases fenced one replica at a time.
+    return usable.isEmpty() ? drawPrefix() : usable.first();
+  }
+
+  private long drawPrefix() {
+    return head.id() ^ (random.nextLong() >>> Integer.SIZE);
+  }
+
+  private List<Identity> stored() {
+    List<Identity> identities = new ArrayList<>();
+    for (Incarnation owner : values.owners(Kind.IDENTITY)) {
+      byte[] content = values.get(owner, Kind.IDENTITY);
+      if (content != null) {
+        identities.add(Forms.identity(content, head, owner));
+      }
+    }
+    return identities;
+  }
+
+  /** Returns a new incarnation. Its low half is never 0, which denotes the directory itself. */
+  Incarnation newIncarnation() {
+    return new Incarnation(prefix, random.nextLong() | 1);
+  }
+
+  /** Returns whether {@code name} is an incarnation, in hexadecimal, of this directory. */
+  boolean wasIssuedHere(String name) {
+    return name.matches("[0-9a-f]{32}")
+        && HexFormat.fromHexDigitsToLong(name, 0, 8) == head.id() >>> Integer.SIZE;
+  }
+
+  /** Durably fences all replicas with the given prefix. They share one block, so it is atomic. */
+  void fence(long copiedPrefix, String reason, GroupCommit commit) throws StorageException {
+    if (prefix == copiedPrefix) {
+      prefix = drawPrefix();
+    }
+    Map<Incarnation, byte[]> fenced = new LinkedHashMap<>();
+    for (Identity identity : stored()) {
+      if (identity.incarnation().high() == copiedPrefix && !identity.fenced()) {
+        fenced.put(identity.incarnation(), Forms.encode(identity.fencedBecause(reason)));
+      }
+    }
+    if (fenced.isEmpty()) {
+      return;
+    }
+    Consumer<Staging> records =
+        block ->
+            fenced.forEach(
+                (owner, content) -> {
+                  // A record for a replica that was destroyed meanwhile would revive it.
+                  if (values.get(owner, Kind.IDENTITY) != null) {
+                    values.put(block, owner, Kind.IDENTITY, content);
+                  }
+                });
+    int bytes = fenced.values().stream().mapToInt(one -> Kind.HEADER_BYTES + one.length).sum();
+    commit.await(new Write(null, bytes, records, true, any -> {}));
+  }
+}

@@ -1,0 +1,88 @@
+package io.bowline.raft.storage.shared;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.directory.Fixture;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A restored copy of a host directory is fenced as a whole, and can then hold new replicas. */
+class HostFenceTest extends SharedLogUnderTest {
+  private static final GroupId C = GroupId.of("c");
+
+  @Test
+  void fenceCoversOpenAndClosedReplicas() throws IOException {
+    SharedLog log = open(temp);
+    RaftStorage running = make(log, B);
+    List<IOException> failures = new ArrayList<>();
+    running.onFailure(failures::add);
+    make(log, C).close();
+
+    make(log, A).fence("restored copy");
+
+    assertThat(failures).singleElement().asString().contains("restored copy");
+    assertThat(Fixture.trySaveBallot(running, new Ballot(2, null))).hasMessageContaining("fenced");
+    SharedLog restarted = open(copyOf(temp));
+    for (GroupId group : List.of(A, B, C)) {
+      assertThatThrownBy(() -> resume(restarted, group)).hasMessageContaining("fenced");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void replacementDoesNotInheritTheFencedPrefix(boolean restart) throws IOException {
+    SharedLog log = open(temp);
+    RaftStorage copy = make(log, A);
+    copy.fence("restored copy");
+    copy.close();
+    log.destroy(A);
+
+    RaftStorage replacement = make(restart ? open(copyOf(temp)) : log, A);
+
+    assertThat(prefix(replacement)).isNotEqualTo(prefix(copy));
+  }
+
+  @Test
+  void newReplicasSurviveALateFenceAndShareAPrefixAcrossRestarts() throws IOException {
+    SharedLog log = open(temp);
+    RaftStorage copy = make(log, A);
+    copy.fence("reported by n2");
+    RaftStorage fresh = make(log, B);
+
+    copy.fence("reported by n3");
+
+    append(fresh, 1, 1, 1, 10);
+    SharedLog restarted = open(copyOf(temp));
+    assertThat(prefix(make(restarted, C))).isEqualTo(prefix(resume(restarted, B)));
+  }
+
+  @Test
+  void restartRemovesLeftoverSnapshotsOfALaterPrefix() throws IOException {
+    SharedLog log = open(temp);
+    make(log, A).fence("restored copy");
+    RaftStorage fresh = make(log, B);
+    fresh.close();
+    log.destroy(B);
+    log.close();
+    Path leftover =
+        Files.createDirectories(temp.resolve("snapshots/" + fresh.identity().incarnation()));
+
+    open(temp);
+
+    assertThat(leftover).doesNotExist();
+  }
+
+  private static long prefix(RaftStorage storage) {
+    return storage.identity().incarnation().high();
+  }
+}

@@ -1,0 +1,15 @@
+package io.bowline.raft.testkit.groups;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import org.junit.jupiter.api.Test;
+
+/** Use {@code -Drestored.seeds=COUNT} to run more seeds. */
+class RestoredHostRunTest {
+  @Test
+  void restoredCopyIsFencedWhicheverGroupConnectsFirst() {
+    for (int seed = 1; seed <= Integer.getInteger("restored.seeds", 16); seed++) {
+      assertThatCode(new RestoredHostRun(seed)::run).as("seed %d", seed).doesNotThrowAnyException();
+    }
+  }
+}
