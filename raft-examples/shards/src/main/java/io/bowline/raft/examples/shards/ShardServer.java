@@ -36,8 +36,12 @@ final class ShardServer implements AutoCloseable {
 
   private final HostDirectory directory;
 
-  /** It listens, and serves no group yet. */
-  ShardServer(String id, String address, Path data) throws RaftException {
+  /**
+   * Starts listening, without opening any group.
+   *
+   * @param resume whether {@code data} must already hold a host directory
+   */
+  ShardServer(String id, String address, Path data, boolean resume) throws RaftException {
     GrpcTransport transport = GrpcTransport.builder().plaintext().listen(address).build();
     host =
         RaftHost.builder()
@@ -49,7 +53,10 @@ final class ShardServer implements AutoCloseable {
             .open();
     transport.serveAdmin(host);
     try {
-      directory = host.directory(data, StorageOptions.defaults(), ShardServer::describe);
+      directory =
+          resume
+              ? host.resumeDirectory(data, StorageOptions.defaults(), ShardServer::describe)
+              : host.directory(data, StorageOptions.defaults(), ShardServer::describe);
     } catch (RaftException e) {
       host.close();
       throw e;

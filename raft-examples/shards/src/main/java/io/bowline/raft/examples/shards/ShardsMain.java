@@ -40,6 +40,11 @@ public final class ShardsMain implements Callable<Integer> {
       description = "ID=HOST:PORT of the first hosts; the same on all.")
   Map<String, String> founders = new TreeMap<>();
 
+  @Option(
+      names = "--resume",
+      description = "Fail if --data holds no host directory. Use on every start after the first.")
+  boolean resume;
+
   private ShardsMain() {}
 
   /** See {@code --help}. */
@@ -49,7 +54,7 @@ public final class ShardsMain implements Callable<Integer> {
 
   @Override
   public Integer call() throws RaftException, IOException, InterruptedException {
-    try (ShardServer server = new ShardServer(id, address, data);
+    try (ShardServer server = new ShardServer(id, address, data, resume);
         Shards shards = new Shards(List.copyOf(founders.values()));
         Operator operator =
             new Operator(

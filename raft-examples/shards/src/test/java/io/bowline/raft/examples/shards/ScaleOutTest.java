@@ -77,7 +77,7 @@ class ScaleOutTest {
   }
 
   private ShardServer listen(String id) throws RaftException {
-    ShardServer server = keep(new ShardServer(id, "127.0.0.1:0", directory.resolve(id)));
+    ShardServer server = keep(new ShardServer(id, "127.0.0.1:0", directory.resolve(id), false));
     servers.put(id, server);
     return server;
   }
