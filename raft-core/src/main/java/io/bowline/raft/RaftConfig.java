@@ -43,6 +43,7 @@ public record RaftConfig(
     boolean checkQuorum) {
   private static final Duration MILLI = Duration.ofMillis(1);
   private static final Duration HOUR = Duration.ofHours(1);
+  private static final int DEFAULT_MAX_PENDING_PROPOSALS = 1 << 16;
 
   /** What a frame may need beside a command of a session. */
   private static final int SESSION_BYTES = 64;
@@ -103,6 +104,56 @@ public record RaftConfig(
   }
 
   /**
+   * Creates a configuration with the default {@code maxPendingProposals}.
+   *
+   * @param heartbeatInterval see the record
+   * @param electionTimeout see the record
+   * @param proposalTimeout see the record
+   * @param maxCommandBytes see the record
+   * @param maxUncommittedBytes see the record
+   * @param maxWaitingReads see the record
+   * @param maxMailboxItems see the record
+   * @param maxBatchBytes see the record
+   * @param maxInflightBytes see the record
+   * @param maxInflightMessages see the record
+   * @param tailCacheBytes see the record
+   * @param preVote see the record
+   * @param checkQuorum see the record
+   * @deprecated use {@link #builder}
+   */
+  @Deprecated
+  public RaftConfig(
+      Duration heartbeatInterval,
+      Duration electionTimeout,
+      Duration proposalTimeout,
+      int maxCommandBytes,
+      long maxUncommittedBytes,
+      int maxWaitingReads,
+      int maxMailboxItems,
+      long maxBatchBytes,
+      long maxInflightBytes,
+      int maxInflightMessages,
+      long tailCacheBytes,
+      boolean preVote,
+      boolean checkQuorum) {
+    this(
+        heartbeatInterval,
+        electionTimeout,
+        proposalTimeout,
+        maxCommandBytes,
+        maxUncommittedBytes,
+        DEFAULT_MAX_PENDING_PROPOSALS,
+        maxWaitingReads,
+        maxMailboxItems,
+        maxBatchBytes,
+        maxInflightBytes,
+        maxInflightMessages,
+        tailCacheBytes,
+        preVote,
+        checkQuorum);
+  }
+
+  /**
    * The defaults.
    *
    * @return heartbeat 100 ms, election timeout 1 s, and what {@link Builder} says
@@ -127,7 +178,7 @@ public record RaftConfig(
     private Duration proposalTimeout = Duration.ofSeconds(10);
     private int maxCommandBytes = 4 << 20;
     private long maxUncommittedBytes = 64 << 20;
-    private int maxPendingProposals = 1 << 16;
+    private int maxPendingProposals = DEFAULT_MAX_PENDING_PROPOSALS;
     private int maxWaitingReads = 1 << 16;
     private int maxMailboxItems = 1 << 16;
     private long maxBatchBytes = 256 << 10;

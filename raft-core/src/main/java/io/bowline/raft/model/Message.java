@@ -47,7 +47,17 @@ public sealed interface Message {
    */
   record AppendEntries(
       NodeId from, long term, int replication, EntryId prev, EntryBatch entries, long commit)
-      implements Message {}
+      implements Message {
+    /**
+     * Former name of {@link #replication()}.
+     *
+     * @deprecated use {@link #replication()}
+     */
+    @Deprecated
+    public int session() {
+      return replication;
+    }
+  }
 
   /**
    * {@code matched}: the log agrees with the leader's up to {@code matchIndex} and is durable so
@@ -63,7 +73,17 @@ public sealed interface Message {
       long matchIndex,
       long lastIndex,
       List<TermRun> runs)
-      implements Message {}
+      implements Message {
+    /**
+     * Former name of {@link #replication()}.
+     *
+     * @deprecated use {@link #replication()}
+     */
+    @Deprecated
+    public int session() {
+      return replication;
+    }
+  }
 
   /**
    * A part of the snapshot behind which the leader's log begins (§7). {@code size} is that of the
@@ -93,7 +113,17 @@ public sealed interface Message {
   /** {@code commit} is min(commitIndex, this peer's match); {@code leaseNanos} 0 asks for none. */
   record Heartbeat(
       NodeId from, long term, int replication, long round, long commit, long leaseNanos)
-      implements Message {}
+      implements Message {
+    /**
+     * Former name of {@link #replication()}.
+     *
+     * @deprecated use {@link #replication()}
+     */
+    @Deprecated
+    public int session() {
+      return replication;
+    }
+  }
 
   /**
    * An answer to {@link Heartbeat}; waits for the ballot of its term only (durability O4).
@@ -114,6 +144,16 @@ public sealed interface Message {
     /** Of a node that has room, and has applied nothing. */
     public HeartbeatReply(NodeId from, long term, int replication, long round) {
       this(from, term, replication, round, 0, false, 0);
+    }
+
+    /**
+     * Former name of {@link #replication()}.
+     *
+     * @deprecated use {@link #replication()}
+     */
+    @Deprecated
+    public int session() {
+      return replication;
     }
   }
 

@@ -85,6 +85,16 @@ public record Identity(
         cluster, group, node, next, earlier, list, ofGroup, Starts.first(nonce), since, null);
   }
 
+  /**
+   * Former name of {@link #list()}.
+   *
+   * @deprecated use {@link #list()}
+   */
+  @Deprecated
+  public Membership initial() {
+    return list;
+  }
+
   /** This start. */
   public StartPair current() {
     return starts.current();

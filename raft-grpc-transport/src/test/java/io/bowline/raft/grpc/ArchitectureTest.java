@@ -55,6 +55,8 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideOutsideOfPackage(RAFT + ".micrometer")
+          .and()
+          .doNotHaveFullyQualifiedName(RAFT + ".grpc.MicrometerMetrics") // deprecated alias
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.micrometer..", RAFT + ".micrometer");
