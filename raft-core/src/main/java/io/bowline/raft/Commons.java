@@ -39,13 +39,13 @@ final class Commons implements Line {
   private final RaftHost host;
   private final RollCall rollCall;
   private final Sharing sharing;
-  private final @Nullable Duration restAfter;
+  private final @Nullable Duration quiesceAfter;
   private volatile @Nullable Balancing balancing;
   private volatile boolean tellFails; // told once, until a word has gone out again
 
-  Commons(RaftHost host, @Nullable Duration restAfter, long cacheBytes) {
+  Commons(RaftHost host, @Nullable Duration quiesceAfter, long cacheBytes) {
     this.host = host;
-    this.restAfter = restAfter;
+    this.quiesceAfter = quiesceAfter;
     this.rollCall = new RollCall(host.environment(), this);
     this.sharing = new Sharing(rollCall, new CacheBudget(cacheBytes));
     this.errands = new Errands(host.environment(), this);
@@ -54,18 +54,18 @@ final class Commons implements Line {
   /** {@code balancing} is the transport, if leaders are to be balanced. */
   static void check(
       Problems problems,
-      @Nullable Duration restAfter,
+      @Nullable Duration quiesceAfter,
       long cacheBytes,
       @Nullable Transport balancing) {
     problems.within("cacheBytes", cacheBytes, 0, 1L << 34);
     problems.within(
-        "restAfter",
-        restAfter == null ? Duration.ZERO : restAfter,
+        "quiesceAfter",
+        quiesceAfter == null ? Duration.ZERO : quiesceAfter,
         Duration.ZERO,
         Duration.ofDays(1));
     problems.unless(
-        balancing == null || balancing.carriesWords(),
-        "balanceLeaders is set, and the transport carries no words: take a GrpcTransport");
+        balancing == null || balancing.supportsHostMessages(),
+        "balanceLeaders requires a transport that supports host messages, such as GrpcTransport");
   }
 
   void balance() {
@@ -74,12 +74,12 @@ final class Commons implements Line {
 
   /** Of a group in that place; 0 for never. */
   long restAfterNanos(RaftConfig config, @Nullable StorageProvider place) {
-    if (restAfter == null && !SharedLog.isShared(place)) {
+    if (quiesceAfter == null && !SharedLog.isShared(place)) {
       return 0;
     }
-    return !host.transport().carriesWords()
+    return !host.transport().supportsHostMessages()
         ? 0
-        : (restAfter == null ? config.electionTimeout() : restAfter).toNanos();
+        : (quiesceAfter == null ? config.electionTimeout() : quiesceAfter).toNanos();
   }
 
   @Nullable Sharing sharing(RaftConfig config, @Nullable StorageProvider place) {
@@ -94,7 +94,7 @@ final class Commons implements Line {
         Runnable unused =
             host.environment().schedule(host.environment().nanoTime(), () -> told(to, word));
       } else {
-        host.transport().tell(to, WordForm.encode(word));
+        host.transport().sendHostMessage(to, WordForm.encode(word));
       }
       tellFails = false;
     } catch (RuntimeException | Error e) { // words may be lost

@@ -81,7 +81,13 @@ final class HostHandler implements TransportHandler {
   }
 
   @Override
-  public void told(NodeId from, Payload word) {
+  @SuppressWarnings("deprecation") // Older transports call this name.
+  public void told(NodeId from, Payload message) {
+    onHostMessage(from, message);
+  }
+
+  @Override
+  public void onHostMessage(NodeId from, Payload word) {
     host.commons.told(from, WordForm.decode(word));
   }
 

@@ -66,10 +66,17 @@ class SeamTransportTest {
   static {
     for (String lost :
         List.of(
-            "send", "reset", "health", "peers", "closeGroup", "leaving", "tell", "isAnsweredBy")) {
+            "send",
+            "reset",
+            "health",
+            "peers",
+            "closeGroup",
+            "leaving",
+            "sendHostMessage",
+            "isAnsweredBy")) {
       ROWS.put("Transport." + lost, Fate.LOST);
     }
-    for (String told : List.of("start", "openGroup", "address", "close", "carriesWords")) {
+    for (String told : List.of("start", "openGroup", "address", "close", "supportsHostMessages")) {
       ROWS.put("Transport." + told, Fate.TOLD);
     }
     for (String lost : List.of("say", "admit", "refuse")) {
@@ -86,7 +93,8 @@ class SeamTransportTest {
   private static final Set<String> PASSIVE =
       Set.of("Transport.send", "Transport.peers", "GroupLink.say", "GroupLink.admit");
 
-  private static final Set<String> OF_WORDS = Set.of("Transport.tell", "Transport.carriesWords");
+  private static final Set<String> OF_WORDS =
+      Set.of("Transport.sendHostMessage", "Transport.supportsHostMessages");
 
   @TempDir Path root;
   private ThreeMembers members = new ThreeMembers(Path.of("."));
@@ -126,7 +134,9 @@ class SeamTransportTest {
   private static Set<String> methods(Class<?> seam) {
     Set<String> names = new TreeSet<>();
     for (Method method : seam.getMethods()) {
-      if (!Modifier.isStatic(method.getModifiers())) {
+      // A node reaches a deprecated method only through its replacement.
+      if (!Modifier.isStatic(method.getModifiers())
+          && !method.isAnnotationPresent(Deprecated.class)) {
         names.add(seam.getSimpleName() + "." + method.getName());
       }
     }
@@ -188,7 +198,7 @@ class SeamTransportTest {
                 senders.add(Thread.currentThread());
               }
               strike(seam.getSimpleName() + "." + method.getName());
-              if (method.getName().equals("carriesWords")) {
+              if (method.getName().equals("supportsHostMessages")) {
                 return true; // and loses them all, which a transport may
               }
               Object[] given = arguments;

@@ -15,7 +15,7 @@ import java.util.Map;
  * and never block, but for {@link #start} and {@link #close}.
  */
 public interface Transport extends AutoCloseable {
-  /** A word of {@link #tell} has at most so many bytes. */
+  /** Maximum size in bytes of a message passed to {@link #sendHostMessage}. */
   int MAX_WORD_BYTES = 500 << 10;
 
   /** Begins to listen and to answer; called once, by the host. */
@@ -76,18 +76,41 @@ public interface Transport extends AutoCloseable {
   }
 
   /**
-   * Whether it has {@link #tell}. Without it no group rests, and hosts balance and make no groups.
+   * Returns whether this transport implements {@link #sendHostMessage}. Quiescence, leader
+   * balancing and remote group creation need host messages. Defaults to {@link #carriesWords}.
    */
+  default boolean supportsHostMessages() {
+    return carriesWords();
+  }
+
+  /**
+   * Sends a control message to a host that shares any group with this one. The message uses this
+   * host's outgoing connection for votes and heartbeats, and needs no group handshake. Defaults to
+   * {@link #tell}.
+   *
+   * @param message at most {@link #MAX_WORD_BYTES} bytes
+   * @return false if the message was dropped; true does not guarantee delivery
+   */
+  default boolean sendHostMessage(NodeId to, Payload message) {
+    return tell(to, message);
+  }
+
+  /**
+   * Former name of {@link #supportsHostMessages}. Returns false unless overridden.
+   *
+   * @deprecated use {@link #supportsHostMessages}; override both if older code wraps this transport
+   */
+  @Deprecated
   default boolean carriesWords() {
     return false;
   }
 
   /**
-   * Sends a word of the host itself to a peer of any of its groups, on the connection for votes and
-   * heartbeats that this host has dialled; or drops it. It needs no group's handshake.
+   * Former name of {@link #sendHostMessage}. Drops the message unless overridden.
    *
-   * @return false if it was dropped
+   * @deprecated use {@link #sendHostMessage}; override both if older code wraps this transport
    */
+  @Deprecated
   default boolean tell(NodeId to, Payload word) {
     return false;
   }

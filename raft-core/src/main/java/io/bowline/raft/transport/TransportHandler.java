@@ -42,7 +42,21 @@ public interface TransportHandler {
   /** A message on a link that was admitted, of the directory it was admitted for. */
   void received(GroupId group, Peer from, Message message);
 
-  /** A word of {@link Transport#tell}; one that cannot be read is dropped. */
+  /**
+   * Receives a message sent with {@link Transport#sendHostMessage}. The host drops a message that
+   * it cannot decode. Defaults to {@link #told}.
+   */
+  default void onHostMessage(NodeId from, Payload message) {
+    told(from, message);
+  }
+
+  /**
+   * Former name of {@link #onHostMessage}. The handler that a host passes to its transport accepts
+   * both.
+   *
+   * @deprecated use {@link #onHostMessage}; override both if an older transport calls this handler
+   */
+  @Deprecated
   default void told(NodeId from, Payload word) {}
 
   /** A client's requests, a batch; each is answered once, in any order, by any thread. */

@@ -181,18 +181,32 @@ public final class GrpcTransport implements Transport {
   }
 
   @Override
-  public boolean carriesWords() {
+  public boolean supportsHostMessages() {
     return true;
   }
 
   @Override
-  public boolean tell(NodeId to, Payload word) {
+  public boolean sendHostMessage(NodeId to, Payload word) {
     PeerLinks known = links;
     return known != null
         && known
             .control(to)
             .map(stream -> stream.outbox.offer(new Packet.Word(word)))
             .orElse(false);
+  }
+
+  @Deprecated
+  @Override
+  @SuppressWarnings("InlineMeSuggester")
+  public boolean carriesWords() {
+    return supportsHostMessages();
+  }
+
+  @Deprecated
+  @Override
+  @SuppressWarnings("InlineMeSuggester")
+  public boolean tell(NodeId to, Payload message) {
+    return sendHostMessage(to, message);
   }
 
   @Override

@@ -131,7 +131,7 @@ final class PeerEndpoint extends PeerStream {
   /** Twice a second an empty word goes back: where all groups rest, nothing else would. */
   @Override
   void told(Payload word) {
-    context.handler.told(node().node(), word);
+    context.handler.onHostMessage(node().node(), word);
     if (context.nanoTime() - noddedNanos > DialAttempt.LATELY_NANOS / 4) {
       noddedNanos = context.nanoTime();
       outbox.offer(new Packet.Word(Payload.EMPTY));

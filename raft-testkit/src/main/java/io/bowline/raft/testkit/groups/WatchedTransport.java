@@ -25,13 +25,13 @@ record WatchedTransport(World world, int slot, Transport real) implements Transp
   }
 
   @Override
-  public boolean tell(NodeId to, Payload word) {
+  public boolean sendHostMessage(NodeId to, Payload word) {
     world.moves.said(slot, Objects.requireNonNull(WordForm.decode(word)));
-    return real.tell(to, word);
+    return real.sendHostMessage(to, word);
   }
 
   @Override
-  public boolean carriesWords() {
+  public boolean supportsHostMessages() {
     return true;
   }
 

@@ -194,18 +194,18 @@ final class SimulatedTransport implements Transport {
   }
 
   @Override
-  public boolean carriesWords() {
+  public boolean supportsHostMessages() {
     return true;
   }
 
   @Override
-  public boolean tell(NodeId to, Payload word) {
+  public boolean sendHostMessage(NodeId to, Payload word) {
     Dialler link = links.get(to);
     return !isGone() && link != null && link.tell(word);
   }
 
   void told(NodeId from, Payload word) {
-    tell(() -> handler().told(from, word));
+    tell(() -> handler().onHostMessage(from, word));
   }
 
   @Override

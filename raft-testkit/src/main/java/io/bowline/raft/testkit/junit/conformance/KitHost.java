@@ -208,7 +208,13 @@ final class KitHost implements TransportHandler {
   }
 
   @Override
-  public void told(NodeId from, Payload word) {
+  @SuppressWarnings("deprecation") // Older transports call this name.
+  public void told(NodeId from, Payload message) {
+    onHostMessage(from, message);
+  }
+
+  @Override
+  public void onHostMessage(NodeId from, Payload word) {
     note(new Told.Heard(from, word));
   }
 

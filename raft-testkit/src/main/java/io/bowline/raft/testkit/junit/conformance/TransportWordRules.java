@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Tests of {@link Transport#tell}; skipped for a transport that carries no words. */
+/** Tests of {@link Transport#sendHostMessage}; skipped if the transport does not support it. */
 abstract class TransportWordRules extends TransportIdentityRules {
   @Test
   final void aWordNeedsNoHandshakeAndNamesItsSpeaker() throws IOException {
@@ -33,7 +33,7 @@ abstract class TransportWordRules extends TransportIdentityRules {
     n1.knows(n2);
     untilHeard(n1, n2, word(1));
 
-    assertFalse(n1.transport.tell(NodeId.of("n3"), word(2)), "a word for n3 was taken");
+    assertFalse(n1.transport.sendHostMessage(NodeId.of("n3"), word(2)), "a word for n3 was taken");
   }
 
   @Test
@@ -61,12 +61,12 @@ abstract class TransportWordRules extends TransportIdentityRules {
 
   private KitHost speaker() throws IOException {
     KitHost n1 = start("n1").serves();
-    assumeTrue(n1.transport.carriesWords(), "it carries no words");
+    assumeTrue(n1.transport.supportsHostMessages(), "it carries no words");
     return n1;
   }
 
   private void untilHeard(KitHost from, KitHost to, Payload word) {
-    until("a word is taken", () -> from.transport.tell(to.id, word));
+    until("a word is taken", () -> from.transport.sendHostMessage(to.id, word));
     until(
         "it arrives as it was said",
         () -> to.told(KitHost.Told.Heard.class).stream().anyMatch(one -> one.word().equals(word)));

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * A transport within one process, as small as the kit allows: a thread looks every few milliseconds
  * at what is missing, dials and opens links. Right as it is; who extends this bends one thing.
  */
+@SuppressWarnings("deprecation") // Checks that the kit accepts the former method names.
 class LoopbackTransport implements Transport {
   private static final long TICK_NANOS = 3_000_000;
   private static final int PAUSE_TICKS = 5;

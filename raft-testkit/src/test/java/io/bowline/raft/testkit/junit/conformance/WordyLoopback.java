@@ -5,6 +5,7 @@ import io.bowline.raft.model.Payload;
 import org.jspecify.annotations.Nullable;
 
 /** A loopback transport that also carries the words of hosts. */
+@SuppressWarnings("deprecation") // Checks that the kit accepts the former method names.
 class WordyLoopback extends LoopbackTransport {
   WordyLoopback(LoopbackNet net, @Nullable String address) {
     super(net, address);

@@ -5,6 +5,7 @@ import io.bowline.raft.model.Payload;
 import org.jspecify.annotations.Nullable;
 
 /** Transports that carry the words of hosts wrongly. */
+@SuppressWarnings("deprecation") // Checks that the kit accepts the former method names.
 final class WrongWords {
   private WrongWords() {}
 
