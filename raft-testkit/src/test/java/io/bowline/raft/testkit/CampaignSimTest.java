@@ -80,6 +80,7 @@ class CampaignSimTest {
   }
 
   @Test
+  @Tag("slow")
   void theSameSeedGivesTheSameTraceWhateverRanBefore() {
     List<Long> hashes = new ArrayList<>();
     for (long seed : new long[] {0x51, 0x52, 0x51}) {

@@ -10,9 +10,11 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Who embeds the testkit without JUnit or without jqwik misses three packages and nothing else. */
+@Tag("slow")
 class OptionalApisTest {
   private static final String FOR_JUNIT = "io.bowline.raft.testkit.junit..";
   private static final String FOR_JQWIK = "io.bowline.raft.testkit.jqwik..";

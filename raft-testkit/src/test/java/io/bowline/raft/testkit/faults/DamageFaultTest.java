@@ -13,9 +13,11 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What faults do to a cluster of shipped nodes, one by one, and what they must not do. */
+@Tag("slow")
 class DamageFaultTest {
   private static final NodeId N2 = NodeId.of("n2");
 

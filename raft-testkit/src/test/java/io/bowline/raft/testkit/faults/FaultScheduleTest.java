@@ -9,6 +9,7 @@ import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What struck can be written down, read back and let strike again. */
@@ -79,6 +80,7 @@ class FaultScheduleTest {
   }
 
   @Test
+  @Tag("slow")
   void onlyFaultsOfTheAreasAskedForStrike() {
     for (FaultArea area : FaultArea.values()) {
       RunReport report = run(RunPlan.of(SEED).withAreas(java.util.EnumSet.of(area)));
@@ -88,6 +90,7 @@ class FaultScheduleTest {
   }
 
   @Test
+  @Tag("slow")
   void whoLooksOnChangesNothing() {
     long[] seen = new long[3];
     RunObserver observer =

@@ -21,9 +21,11 @@ import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each storm brings about what it is for, where nothing else goes wrong; then the group serves. */
+@Tag("slow")
 class TimingStormTest {
   private static final NodeId FIRST = NodeId.of("n1");
   private static final long MILLI = 1_000_000L;

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
  */
 class ManyGroupsRunTest {
   @Test
+  @Tag("slow")
   void everyCheckHoldsAndEveryRareEventOccurs() throws IOException {
     String[] seeds = System.getProperty("groups.seeds", "1-24").split("-", 2);
     String trace = System.getProperty("groups.trace");
