@@ -67,7 +67,7 @@ final class HostHandler implements TransportHandler {
   public void gone(GroupId group, NodeId peer, long connection) {
     NodeRuntime runtime = runtime(group);
     if (runtime != null) {
-      runtime.leadership().gone(peer, connection);
+      runtime.onPeerExited(peer, connection);
     }
   }
 

@@ -47,7 +47,7 @@ final class Leaderships implements Balancing.Groups {
       if (last != null
           && last.node().equals(node)
           && last.rest() != 0
-          && last.rest() == node.runtime().vitals().rest()
+          && last.rest() == node.runtime().observer().quiescencePeriod()
           && last.led().load() == 0) {
         next.put(node.group(), new Look(node, last.rest(), last.commitIndex(), now, last.led()));
       } else if (node.isLeader()) {
@@ -67,8 +67,7 @@ final class Leaderships implements Balancing.Groups {
     }
     RaftNode<?, ?> node = left.next();
     node.runtime()
-        .leadership()
-        .picture(
+        .statusOnRaftStage(
             core -> {
               if (core.role() == NodeRole.LEADER) {
                 long now = host.environment().nanoTime();
@@ -81,7 +80,12 @@ final class Leaderships implements Balancing.Groups {
                         successors(node, core));
                 next.put(
                     node.group(),
-                    new Look(node, node.runtime().vitals().rest(), core.commitIndex(), now, led));
+                    new Look(
+                        node,
+                        node.runtime().observer().quiescencePeriod(),
+                        core.commitIndex(),
+                        now,
+                        led));
               }
               look(left, next, receiver);
             });
@@ -101,7 +105,7 @@ final class Leaderships implements Balancing.Groups {
     Membership members = core.effective();
     Member self = members.member(host.node());
     if (self == null
-        || node.runtime().members().isBusy()
+        || node.runtime().adminRequests().isChangingMembers()
         || members.isJoint()
         || core.membershipIndex() > core.commitIndex()) {
       return List.of();
@@ -137,13 +141,12 @@ final class Leaderships implements Balancing.Groups {
       return;
     }
     node.runtime()
-        .leadership()
-        .picture(
+        .statusOnRaftStage(
             core -> {
               if (core.term() == move.term() && successors(node, core).contains(move.to())) {
                 node.runtime()
-                    .leadership()
-                    .transfer(
+                    .adminRequests()
+                    .transferLeadership(
                         move.to(),
                         outcome ->
                             receiver.accept(

@@ -7,7 +7,7 @@ import io.bowline.raft.runtime.NodeMetrics;
 import org.jspecify.annotations.Nullable;
 
 /** The runtime's figures, handed to the embedder's sink. */
-record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics {
+record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics.Sink {
   @Override
   public void set(String name, long value) {
     sink.set(name, value);
@@ -40,10 +40,10 @@ record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics {
 
   /** Of one node; none without a sink, or if that throws. */
   static NodeMetrics of(@Nullable RaftMetrics sink, GroupId group, NodeId node, Foreign foreign) {
-    NodeMetrics[] made = {NodeMetrics.NONE};
+    NodeMetrics.Sink[] made = new NodeMetrics.Sink[1];
     if (sink != null) {
       foreign.call("the metrics", () -> made[0] = new MetricsAdapter(sink.node(group, node)));
     }
-    return made[0];
+    return new NodeMetrics(made[0], foreign);
   }
 }

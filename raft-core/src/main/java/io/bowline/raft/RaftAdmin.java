@@ -13,8 +13,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.RaftEvent;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.runtime.AdminRequests;
 import io.bowline.raft.runtime.Backup;
-import io.bowline.raft.runtime.MemberDesk;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.threads.StackRoom;
 import java.io.OutputStream;
@@ -155,7 +155,7 @@ public final class RaftAdmin {
    * @return ends it; events that wait are still told
    */
   public Runnable events(Consumer<RaftEvent> hears) {
-    return runtime.vitals().events().follow(Objects.requireNonNull(hears, "hears"));
+    return runtime.observer().events().follow(Objects.requireNonNull(hears, "hears"));
   }
 
   /**
@@ -164,7 +164,7 @@ public final class RaftAdmin {
    * @return how many bytes more this node's disk takes; {@link Long#MAX_VALUE} if nobody knows
    */
   public long usableBytes() {
-    return runtime.vitals().usableBytes();
+    return runtime.observer().usableBytes();
   }
 
   /**
@@ -335,9 +335,10 @@ public final class RaftAdmin {
     }
     CompletableFuture<MembershipOutcome> told = new CompletableFuture<>();
     runtime
-        .members()
-        .fulfil(
-            new MemberDesk.Request(all, readIndex, force, timeout.toNanos(), bytes, progress),
+        .adminRequests()
+        .changeMembers(
+            new AdminRequests.MembershipRequest(
+                all, readIndex, force, timeout.toNanos(), bytes, progress),
             told::complete);
     return told;
   }
@@ -366,7 +367,7 @@ public final class RaftAdmin {
   private CompletableFuture<TransferOutcome> transferTo(@Nullable NodeId to) {
     StackRoom.require();
     CompletableFuture<TransferOutcome> told = new CompletableFuture<>();
-    runtime.leadership().transfer(to, told::complete);
+    runtime.adminRequests().transferLeadership(to, told::complete);
     return told;
   }
 
@@ -392,6 +393,6 @@ public final class RaftAdmin {
    */
   public void cancel() {
     StackRoom.require();
-    runtime.members().cancel();
+    runtime.adminRequests().cancelChange();
   }
 }

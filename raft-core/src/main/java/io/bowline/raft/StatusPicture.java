@@ -6,9 +6,9 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.SnapshotWork;
+import io.bowline.raft.runtime.NodeObserver;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.SnapshotBoard;
-import io.bowline.raft.runtime.Vitals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -36,22 +36,22 @@ record StatusPicture(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftCo
         runtime.founding(),
         snapshots(),
         service(),
-        runtime.vitals().incarnation(),
+        runtime.observer().incarnation(),
         runtime.haltedBecause());
   }
 
   private ServiceStatus service() {
-    Vitals vitals = runtime.vitals();
-    Vitals.CommitTimes times = vitals.commitTimes();
+    NodeObserver observer = runtime.observer();
+    NodeObserver.CommitTimes times = observer.commitTimes();
     return new ServiceStatus(
-        Optional.ofNullable(vitals.trouble()),
-        vitals.sessions(),
+        Optional.ofNullable(observer.notServingReason()),
+        observer.sessionCount(),
         runtime.refusals().sums().stream()
             .map(sum -> new ServiceStatus.Refused(sum.reason(), sum.count(), sum.last()))
             .toList(),
         times.count(),
         Duration.ofNanos(times.nanos()),
-        vitals.applicationLevel(),
+        observer.applicationLevel(),
         config);
   }
 
@@ -109,7 +109,7 @@ record StatusPicture(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftCo
   private Optional<String> whySilent(Member member, CoreStatus.Replication peer) {
     Incarnation other = peer.stranger();
     return other == null
-        ? Optional.ofNullable(runtime.complaint(member.id()))
+        ? Optional.ofNullable(runtime.handshakeFailure(member.id()))
         : Optional.of(
             "another directory, " + other + ", answers under its id: replace brings it in");
   }

@@ -149,13 +149,11 @@ final class Admission {
     long now = bytes.get();
     if (now != measuredBytes) {
       measuredBytes = now;
-      metrics.set("bowline.waiting.proposals", proposals.get());
-      metrics.set("bowline.waiting.reads", reads.get());
-      metrics.set("bowline.waiting.bytes", now);
+      metrics.setWaitingRequests(proposals.get(), reads.get(), now);
     }
     long lost = dropped.get();
     if (lost != measuredDropped) {
-      metrics.add("bowline.messages.dropped.total", lost - measuredDropped);
+      metrics.countDroppedMessages(lost - measuredDropped);
       measuredDropped = lost;
     }
   }

@@ -13,9 +13,8 @@ final class AppendTimes {
   /** More traces than that lack these steps; a leader that reaches nobody commits none. */
   private static final int MOST_TRACED = 4096;
 
-  private final NodeMetrics metrics;
   private final LongSupplier clock;
-  private final Vitals vitals;
+  private final NodeObserver observer;
   private final boolean traces;
   private final ArrayDeque<ProposalTrace> undurable = new ArrayDeque<>();
   private final ArrayDeque<ProposalTrace> uncommitted = new ArrayDeque<>();
@@ -25,10 +24,9 @@ final class AppendTimes {
 
   private long timedNanos;
 
-  AppendTimes(NodeMetrics metrics, Vitals vitals, LongSupplier clock, boolean traces) {
-    this.vitals = vitals;
+  AppendTimes(NodeObserver observer, LongSupplier clock, boolean traces) {
+    this.observer = observer;
     this.traces = traces;
-    this.metrics = metrics;
     this.clock = clock;
   }
 
@@ -54,9 +52,7 @@ final class AppendTimes {
   void committed(long index) {
     if (timed != 0 && timed <= index) {
       timed = 0;
-      long took = clock.getAsLong() - timedNanos;
-      metrics.time("bowline.replication.seconds", took);
-      vitals.committed(took);
+      observer.recordCommitLatency(clock.getAsLong() - timedNanos);
     }
     reached(uncommitted, index, "replicate");
   }

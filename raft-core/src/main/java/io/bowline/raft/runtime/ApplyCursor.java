@@ -310,10 +310,7 @@ final class ApplyCursor implements Applier.Commands {
 
   /** Tells the commands that had an effect, and why others had none. */
   void measure(NodeMetrics metrics) {
-    metrics.add("bowline.apply.commands.total", commands);
-    metrics.addIfAny("bowline.sessions.verdicts.total", "verdict", "duplicate", duplicates);
-    metrics.addIfAny("bowline.sessions.verdicts.total", "verdict", "expired", expired);
-    metrics.addIfAny("bowline.sessions.verdicts.total", "verdict", "over_bounds", overBounds);
+    metrics.countCommands(commands, duplicates, expired, overBounds);
   }
 
   /** What the codec of replies threw last; null if nothing. */

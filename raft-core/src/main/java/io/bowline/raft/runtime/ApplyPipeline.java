@@ -18,15 +18,6 @@ import org.jspecify.annotations.Nullable;
  * those of its batch.
  */
 final class ApplyPipeline extends Actor {
-  /** The raft stage, as it hears of applied entries, and the end of the node. */
-  interface Listener {
-    void applied();
-
-    /** Whether there is no state, and only a leader's snapshot can bring it (durability P6). */
-    void stateLost(boolean lost);
-
-    void applyFailed(String reason, @Nullable Throwable cause);
-  }
 
   private final ReplicatedState state;
   private final Levels levels;
@@ -39,7 +30,12 @@ final class ApplyPipeline extends Actor {
   private final ApplyPace pace;
   private final ApplyWatch watch;
   private final Executor callbacks;
-  private final Listener listener;
+  private final Runnable onApplied;
+
+  /** Receives whether only a leader's snapshot can restore the state (durability P6). */
+  private final Consumer<Boolean> onStateLost;
+
+  private final HaltHandler node;
   private final WaitingReads reads;
 
   private volatile long target;
@@ -55,23 +51,32 @@ final class ApplyPipeline extends Actor {
       ReplicatedState state,
       RaftStorage storage,
       long maxApplyBytes,
-      SharedParts shared,
-      Listener listener) {
+      Levels levels,
+      TailCache tail,
+      PendingProposals pending,
+      Admission admission,
+      NodeMetrics metrics,
+      ApplyWatch watch,
+      Runnable onApplied,
+      Consumer<Boolean> onStateLost,
+      HaltHandler node) {
     super(state.stage());
     this.state = state;
-    this.levels = shared.levels;
-    this.tail = shared.tail;
+    this.levels = levels;
+    this.tail = tail;
     this.committed = new CommittedEntries(tail, storage);
-    this.pending = shared.pending;
+    this.pending = pending;
     this.maxApplyBytes = maxApplyBytes;
-    this.metrics = shared.metrics;
+    this.metrics = metrics;
     this.environment = environment;
-    this.pace = shared.admission.pace();
-    this.watch = shared.applyWatch;
-    this.outcomes = new Outcomes(shared.admission);
+    this.pace = admission.pace();
+    this.watch = watch;
+    this.outcomes = new Outcomes(admission);
     this.reads = new WaitingReads(environment, pace, outcomes);
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
-    this.listener = listener;
+    this.onApplied = onApplied;
+    this.onStateLost = onStateLost;
+    this.node = node;
   }
 
   /** Once, before anything else: the state begins with the newest snapshot, if there is one. */
@@ -191,11 +196,11 @@ final class ApplyPipeline extends Actor {
     } catch (Exception | Error e) {
       if (!stopped) {
         stop();
-        listener.applyFailed("the state cannot be restored from a snapshot: " + e, e);
+        node.halt("the state cannot be restored from a snapshot: " + e, e);
       }
     } finally {
       if (state.restored(lastApplied, isLost)) {
-        listener.stateLost(isLost);
+        onStateLost.accept(isLost);
       }
     }
   }
@@ -207,7 +212,7 @@ final class ApplyPipeline extends Actor {
     pace.restored(lastApplied);
     tail.applied(lastApplied);
     measure();
-    listener.applied();
+    onApplied.run();
   }
 
   private void work() {
@@ -233,7 +238,7 @@ final class ApplyPipeline extends Actor {
       return next == null ? null : belowHigherLevels(next);
     } catch (StorageException e) {
       stop();
-      listener.applyFailed(
+      node.halt(
           "the committed entry at index "
               + first
               + " cannot be read: "
@@ -261,7 +266,7 @@ final class ApplyPipeline extends Actor {
     String lack = levels.lack(committed);
     if (lack != null) {
       stop();
-      listener.applyFailed(lack, null);
+      node.halt(lack, null);
     }
     return lack == null;
   }
@@ -278,7 +283,7 @@ final class ApplyPipeline extends Actor {
       // Every replica meets this at the same index; to skip the entry would part them for ever.
       stop();
       abandon(owners);
-      listener.applyFailed(ApplyFailure.reason(cursor, e), e);
+      node.halt(ApplyFailure.reason(cursor, e), e);
       return false;
     }
     watch.ended(batch, cursor, owners, environment.nanoTime());
@@ -291,14 +296,14 @@ final class ApplyPipeline extends Actor {
     state.applied(batch);
     cursor.measure(metrics);
     measure();
-    listener.applied();
+    onApplied.run();
     return true;
   }
 
   private void measure() {
     state.measure(metrics);
-    metrics.set("bowline.log.cache.bytes", tail.bytes());
-    metrics.set("bowline.apply.index", lastApplied); // behind what belongs to it
+    metrics.setCacheBytes(tail.bytes());
+    metrics.setApplyIndex(lastApplied); // behind what belongs to it
   }
 
   private void abandon(@Nullable Proposal @Nullable [] owners) {
@@ -314,6 +319,6 @@ final class ApplyPipeline extends Actor {
   @Override
   void failed(Throwable cause) {
     stop();
-    listener.applyFailed(ApplyFailure.reason(lastApplied, cause), cause);
+    node.halt(ApplyFailure.reason(lastApplied, cause), cause);
   }
 }

@@ -40,7 +40,7 @@ final class ApplyWatch {
       EntryBatch batch, ApplyCursor cursor, @Nullable Proposal @Nullable [] owners, long nowNanos) {
     applies.end(batch.lastIndex(), batch.count());
     long took = nowNanos - beganNanos;
-    metrics.time("bowline.apply.seconds", took);
+    metrics.recordApply(took);
     if (took >= SLOW_NANOS) {
       slow(batch, took, nowNanos);
     }

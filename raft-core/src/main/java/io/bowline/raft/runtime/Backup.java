@@ -33,7 +33,7 @@ public final class Backup {
 
   private Backup(NodeRuntime node, OutputStream sink, Consumer<BackupOutcome> receiver) {
     this.node = node;
-    this.world = node.setup.world();
+    this.world = node.setup().world();
     this.sink = sink;
     this.receiver = receiver;
   }
@@ -96,7 +96,7 @@ public final class Backup {
   }
 
   private SnapshotReader open() throws IOException {
-    SnapshotFiles files = requireNonNull(node.setup.storage().snapshots());
+    SnapshotFiles files = requireNonNull(node.setup().storage().snapshots());
     SnapshotReader opened = files.open(files.kept().get(0), SnapshotPace.FREE);
     synchronized (this) {
       if (!isOver) {
@@ -110,7 +110,7 @@ public final class Backup {
 
   private void give(byte[] part, boolean flushes) throws IOException {
     synchronized (this) {
-      if (isOver || node.isEnded()) {
+      if (isOver || node.lifecycle().isStopping()) {
         throw new IOException("the node has ended, or the time is over");
       }
     }

@@ -51,9 +51,6 @@ final class DiskWriter extends Actor {
 
     /** Up to that index the log is no longer here. */
     void compacted(long index);
-
-    /** The stage threw, or the storage threw what is no I/O error: nothing is written any more. */
-    void logCrashed(Throwable cause);
   }
 
   /** A ballot or entries. */
@@ -65,6 +62,7 @@ final class DiskWriter extends Actor {
 
   private final RaftStorage storage;
   private final Listener listener;
+  private final HaltHandler node;
   private final boolean borrows;
   private final NodeEnvironment environment;
   private final NodeMetrics metrics;
@@ -94,7 +92,8 @@ final class DiskWriter extends Actor {
       Executor executor,
       long idleNanos,
       NodeMetrics metrics,
-      Listener listener) {
+      Listener listener,
+      HaltHandler node) {
     super(executor);
     this.storage = storage;
     this.borrows = environment.lendsThreads() && storage.onlyHandsOver();
@@ -103,6 +102,7 @@ final class DiskWriter extends Actor {
     this.roomSearch = new Reminder(environment, SEEK_ROOM_NANOS, this::wake);
     this.metrics = metrics;
     this.listener = listener;
+    this.node = node;
     storage.onRoom(this::room);
     storage.onFailure(cause -> listener.writeFailed(0, cause));
   }
@@ -268,7 +268,7 @@ final class DiskWriter extends Actor {
     }
 
     groupBytes = bytes;
-    metrics.add("bowline.log.written.bytes", bytes);
+    metrics.countWrittenBytes(bytes);
     issue(done -> storage.append(group, commitIndex, done), () -> written(started));
   }
 
@@ -286,8 +286,8 @@ final class DiskWriter extends Actor {
 
   private void written(long started) {
     fsync.end(groupIndex, groupBytes);
-    metrics.time("bowline.log.fsync.seconds", environment.nanoTime() - started);
-    metrics.set("bowline.log.bytes", storage.logBytes());
+    metrics.recordFsync(environment.nanoTime() - started);
+    metrics.setLogBytes(storage.logBytes());
     if (end == End.NOT_YET) {
       idle.set();
     }
@@ -327,6 +327,10 @@ final class DiskWriter extends Actor {
   void failed(Throwable cause) {
     nextCall();
     state = state == State.CLOSED ? State.CLOSED : State.FAILED;
-    listener.logCrashed(cause);
+    node.halt(
+        "the log stage threw "
+            + cause
+            + ": the files are kept as they were last durable; restart the process",
+        cause);
   }
 }

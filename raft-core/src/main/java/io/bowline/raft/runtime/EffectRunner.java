@@ -19,16 +19,13 @@ final class EffectRunner {
   private final SnapshotTransfer transfer;
   private final DiskWriter writer;
   private final TailCache tail;
-  private final ApplyPipeline apply;
   private final LogProgress progress;
   private final AppendTimes times;
-  private final PendingProposals pending;
-  private final PendingReads reads;
-  private final MemberReads memberReads;
-  private final HeldProposals held;
-  private final Outcomes outcomes;
+  private final ProposalTracker proposals;
+  private final ReadTracker reads;
   private final Alarm wake;
-  private final LoopListener listener;
+  private final StateChangeHandler stateChanges;
+  private final HaltHandler node;
   private final ArrayDeque<Input> answers = new ArrayDeque<>();
 
   /** {@code wake} has the core stepped with {@link Input.Wake}. */
@@ -36,26 +33,27 @@ final class EffectRunner {
       Outbox outbox,
       SnapshotTransfer transfer,
       DiskWriter writer,
-      ApplyPipeline apply,
-      SharedParts shared,
+      TailCache tail,
+      LogProgress progress,
+      AppendTimes times,
+      ProposalTracker proposals,
+      ReadTracker reads,
       Alarm wake,
       Resting resting,
-      LoopListener listener) {
+      StateChangeHandler stateChanges,
+      HaltHandler node) {
     this.resting = resting;
     this.outbox = outbox;
     this.transfer = transfer;
     this.writer = writer;
-    this.tail = shared.tail;
-    this.apply = apply;
-    this.progress = new LogProgress(writer, apply, tail, shared.metrics);
-    this.times = shared.appendTimes;
-    this.pending = shared.pending;
-    this.reads = shared.reads;
-    this.memberReads = shared.memberReads;
-    this.held = shared.held;
-    this.outcomes = shared.outcomes;
+    this.tail = tail;
+    this.progress = progress;
+    this.times = times;
+    this.proposals = proposals;
+    this.reads = reads;
     this.wake = wake;
-    this.listener = listener;
+    this.stateChanges = stateChanges;
+    this.node = node;
   }
 
   /**
@@ -98,12 +96,9 @@ final class EffectRunner {
     } else if (effect instanceof Effect.WakeAt at) {
       wake.by(at.deadlineNanos());
     } else if (effect instanceof Effect.ReadsReady ready) {
-      if (!memberReads.confirmed(ready.ticket(), ready.index())) {
-        apply.read(new WaitingReads.Ready(reads.confirm(ready.ticket()), ready.index()));
-      }
+      reads.onConfirmed(ready.ticket(), ready.index());
     } else if (effect instanceof Effect.Refuse refuse) {
-      memberReads.refused(refuse.ticket());
-      reads.refuse(refuse.ticket(), refuse.refusal(), outcomes);
+      reads.onRefused(refuse.ticket(), refuse.refusal());
     } else if (effect instanceof Effect.SaveBallot save) {
       outbox.term(save.term());
       writer.saveBallot(save.write(), new Ballot(save.term(), save.votedFor()));
@@ -127,34 +122,18 @@ final class EffectRunner {
     if (effect instanceof Effect.RoleChanged change) {
       outbox.roleChanged(change);
       times.forget();
-      listener.roleChanged(change);
-    } else if (effect instanceof Effect.MembershipChanged change) {
-      listener.membershipChanged(change);
-    } else if (effect instanceof Effect.MembersAnswered answer) {
-      listener.membersAnswered(answer);
-    } else if (effect instanceof Effect.MembershipCommitted committed) {
-      listener.membershipCommitted(committed);
+      stateChanges.handle(change);
     } else if (effect instanceof Effect.Watched watched) {
-      reads.take(watched.ticket()).forEach(watch -> outcomes.answer(watch, apply.lastApplied()));
+      reads.onWatchReached(watched.ticket());
     } else if (effect instanceof Effect.HandsOver handOver) {
-      held.hold(handOver.why() != null);
-      listener.handsOver(handOver.why());
-    } else if (effect instanceof Effect.Transferred answer) {
-      listener.transferred(answer);
-    } else if (effect instanceof Effect.CatchingUp news) {
-      listener.catchingUp(news);
-    } else if (effect instanceof Effect.LookFor sought) {
-      listener.lookFor(sought.nodes());
+      proposals.setTransferring(handOver.why() != null);
+      stateChanges.handle(handOver);
     } else if (effect instanceof Effect.Rests rest) {
       resting.begin(rest);
     } else if (effect instanceof Effect.Stirs) {
       resting.end();
-    } else if (effect instanceof Effect.Reset reset) {
-      listener.reset(reset);
-    } else if (effect instanceof Effect.Unhealthy unhealthy) {
-      listener.unhealthy(unhealthy.reason());
     } else {
-      throw new AssertionError("no rule for effect " + effect);
+      stateChanges.handle(effect);
     }
   }
 
@@ -169,7 +148,7 @@ final class EffectRunner {
     EntryBatch batch =
         OwnEntries.encode(proposed.proposals(), append.first(), append.replicatedTime());
     times.appended(append.first().index(), proposed.proposals());
-    pending.add(append.first(), proposed.proposals());
+    proposals.onAppended(append.first(), proposed.proposals());
     return batch;
   }
 
@@ -188,21 +167,28 @@ final class EffectRunner {
     outbox.durable(write);
   }
 
-  /** Entries that a slow peer needs were read; the answer, or null if they are not wanted. */
-  @Nullable Input readBack(Mailbox.ReadBack back) {
-    return outbox.isWanted(back.ask()) ? outbox.send(back.ask(), back.entries()) : null;
-  }
-
-  /** A part of a snapshot was read for a peer; the answer, or null if it is not wanted. */
-  @Nullable Input send(Mailbox.SnapshotPart part) {
-    return outbox.send(part);
-  }
-
-  /** They cannot be read: followers would starve as long as this node leads. */
-  void readFailed(Mailbox.ReadFailed failed) {
-    if (outbox.isWanted(failed.ask())) {
-      listener.readFailed(failed.ask().firstIndex(), failed.cause());
+  /** Sends the data that was read in the background, and returns the core's input, if any. */
+  @Nullable Input complete(TransferResult result) {
+    if (result instanceof TransferResult.CoreInput ready) {
+      return ready.input();
     }
+    if (result instanceof TransferResult.ChunkRead chunk) {
+      return outbox.send(chunk);
+    }
+    if (result instanceof TransferResult.EntriesRead read && outbox.isWanted(read.request())) {
+      return outbox.send(read.request(), read.entries());
+    }
+    if (result instanceof TransferResult.ReadFailed failed && outbox.isWanted(failed.request())) {
+      // The follower could never catch up while this node remained the leader.
+      node.halt(
+          "entries from "
+              + failed.request().firstIndex()
+              + " on, which a follower needs, cannot be read: "
+              + failed.cause().getMessage()
+              + "; see docs/operations/damaged-log.md",
+          failed.cause());
+    }
+    return null;
   }
 
   /** The core begins with so much committed: what a snapshot stands for. */

@@ -81,6 +81,11 @@ final class Health {
     knowsLeader = known;
   }
 
+  /** Whether the node is still in the group and knows no leader. */
+  boolean lacksLeader() {
+    return !knowsLeader && !removed;
+  }
+
   /** A leader's message would break what is known here, or that is over (durability P4). */
   void contradicted(boolean now) {
     contradicted = now;

@@ -1,6 +1,8 @@
 package io.bowline.raft.runtime;
 
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Looks after {@link Health} at the end of each turn, and when time alone changes it. */
@@ -9,7 +11,9 @@ final class HealthWatch {
   private final ApplyPipeline apply;
   private final DiskWriter writer;
   private final Alarm alarm;
-  private final Consumer<Health.@Nullable Trouble> tell;
+  private final NodeObserver observer;
+  private final PeerAddresses peers;
+  private final LeaderlessWatch leaderless;
   private Health.@Nullable Trouble told = Health.Trouble.NO_LEADER;
   private volatile boolean awaitsApply;
 
@@ -17,7 +21,7 @@ final class HealthWatch {
    * Begins with a node that serves nothing.
    *
    * @param raftStage has a task done there, and a turn with it; from any thread
-   * @param tell hears each change: why the node does not serve, or null
+   * @param describeVoters supplies the details for the warning that no leader is known
    */
   HealthWatch(
       long electionTimeoutNanos,
@@ -25,12 +29,19 @@ final class HealthWatch {
       ApplyPipeline apply,
       DiskWriter writer,
       Consumer<Runnable> raftStage,
-      Consumer<Health.@Nullable Trouble> tell) {
+      NodeObserver observer,
+      PeerAddresses peers,
+      Supplier<List<String>> describeVoters) {
     this.health = new Health(electionTimeoutNanos);
     this.apply = apply;
     this.writer = writer;
     this.alarm = new Alarm(environment, raftStage, () -> {}); // each turn looks
-    this.tell = tell;
+    this.observer = observer;
+    this.peers = peers;
+    this.leaderless =
+        new LeaderlessWatch(
+            electionTimeoutNanos,
+            seconds -> observer.onLeaderless(seconds, describeVoters.get(), peers.votes()));
   }
 
   void leader(boolean known) {
@@ -46,6 +57,9 @@ final class HealthWatch {
   }
 
   void room(boolean available) {
+    if (!available) {
+      observer.onDiskFull();
+    }
     health.room(available);
   }
 
@@ -58,17 +72,16 @@ final class HealthWatch {
     awaitsApply = trouble == Health.Trouble.APPLY_STUCK || trouble == Health.Trouble.BEHIND;
     say(trouble);
     alarm.by(health.nextLookNanos(nowNanos));
-  }
-
-  /** Raft stage: there is a turn by then. */
-  void lookAgainBy(long deadlineNanos) {
-    alarm.by(deadlineNanos);
+    long nextWarning = leaderless.look(health.lacksLeader(), nowNanos);
+    if (nextWarning != Alarm.NEVER && !peers.votes()) { // the election timer wakes a voter anyway
+      alarm.by(nextWarning);
+    }
   }
 
   private void say(Health.@Nullable Trouble trouble) {
     if (trouble != told) {
       told = trouble;
-      tell.accept(trouble);
+      observer.onHealthChanged(trouble);
     }
   }
 

@@ -56,7 +56,7 @@ final class LogProgress {
     }
     if (committed != toldCommitted) {
       toldCommitted = committed;
-      metrics.set("bowline.commit.index", committed);
+      metrics.setCommitIndex(committed);
     }
     return applicable;
   }

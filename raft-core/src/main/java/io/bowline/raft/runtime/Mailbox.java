@@ -1,9 +1,6 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.core.Effect;
 import io.bowline.raft.core.Input;
-import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Message;
@@ -16,8 +13,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The queue before the raft stage; bounded for callers and peers, not for our own stages. */
-final class Mailbox {
+/**
+ * The Raft stage's input queue, and the sink for the results of all other stages.
+ *
+ * <p>Client requests and peer messages enter through {@code offer}, which enforces the limits and
+ * leaves waking the loop to the caller. Results are never rejected, because the work that the Raft
+ * stage hands out bounds them, and adding one wakes the loop.
+ *
+ * <p>Any thread may add items. Only the Raft stage removes them.
+ */
+final class Mailbox implements DiskWriter.Listener {
   /** Something that waits. */
   sealed interface Item {}
 
@@ -38,17 +43,19 @@ final class Mailbox {
   }
 
   /** An input as it is, from one of our own stages. */
-  record Of(Input input) implements Item {}
+  record CoreInput(Input input) implements Item {}
 
-  /** Entries that had to be read from the file for a slow peer; null if there are none. */
-  record ReadBack(Effect.SendEntries ask, @Nullable EntryBatch entries) implements Item {}
+  /** The result of background I/O for replication. */
+  record Transfer(TransferResult result) implements Item {}
 
-  /** A part of a snapshot that was read for a peer; null if there is none. */
-  record SnapshotPart(Effect.SendSnapshot ask, Message.@Nullable SnapshotChunk chunk)
-      implements Item {}
+  /** A membership change or a leadership transfer. */
+  record Admin(AdminRequests.Request request) implements Item {}
 
-  /** Why such entries cannot be read. */
-  record ReadFailed(Effect.SendEntries ask, StorageException cause) implements Item {}
+  /** A request to transfer leadership and then close the node, by the deadline at the latest. */
+  record Close(long deadlineNanos) implements Item {}
+
+  /** The log has run out of disk space, or has space again. */
+  record DiskSpace(boolean available) implements Item {}
 
   /** That write failed: the core is told, and then the node ends. */
   record WriteFailed(long write, IOException cause) implements Item {}
@@ -63,16 +70,27 @@ final class Mailbox {
   private final RuntimeConfig config;
   private final Admission admission;
   private final LongSupplier bytesBeforeDisk;
+  private final Runnable wake;
+  private final Runnable wakeInline;
 
   /**
    * A mailbox of one node.
    *
    * @param bytesBeforeDisk entries that have left the mailbox and are not durable
+   * @param wake schedules the loop on its executor
+   * @param wakeInline like {@code wake}, but may run the loop on the calling thread
    */
-  Mailbox(RuntimeConfig config, Admission admission, LongSupplier bytesBeforeDisk) {
+  Mailbox(
+      RuntimeConfig config,
+      Admission admission,
+      LongSupplier bytesBeforeDisk,
+      Runnable wake,
+      Runnable wakeInline) {
     this.config = config;
     this.admission = admission;
     this.bytesBeforeDisk = bytesBeforeDisk;
+    this.wake = wake;
+    this.wakeInline = wakeInline;
   }
 
   /** Takes proposals, or says which bound is reached. */
@@ -142,6 +160,46 @@ final class Mailbox {
   /** Takes what our own stages say; they are bounded by what they were given to do. */
   void put(Item item) {
     items.add(item);
+    wake.run();
+  }
+
+  void post(Input input) {
+    put(new CoreInput(input));
+  }
+
+  void postResult(TransferResult result) {
+    put(new Transfer(result));
+  }
+
+  /** Runs the task on the Raft stage, even after the node has stopped. */
+  void execute(Runnable task) {
+    put(new Task(task));
+  }
+
+  /** Makes the loop run one more iteration. */
+  void requestIteration() {
+    execute(() -> {});
+  }
+
+  @Override
+  public void durable(long write) {
+    items.add(new CoreInput(new Input.Durable(write)));
+    wakeInline.run(); // saves a thread switch on the commit path
+  }
+
+  @Override
+  public void writeFailed(long write, IOException cause) {
+    put(new WriteFailed(write, cause));
+  }
+
+  @Override
+  public void room(boolean available) {
+    put(new DiskSpace(available));
+  }
+
+  @Override
+  public void compacted(long index) {
+    post(new Input.Compacted(index));
   }
 
   @Nullable Item poll() {

@@ -2,235 +2,93 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Input;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Refusal;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The raft stage: drains the mailbox and steps the core. Never blocks; what waits is one batch, and
- * all proposals of a batch are one input. A step that throws is the last one, and the end of the
- * node comes before all that waits.
+ * The Raft stage's event loop: drains the mailbox and steps the core. It never blocks.
+ *
+ * <p>Each iteration handles a bounded number of items. Peer messages and the results of other
+ * stages are stepped in arrival order. Proposals and reads are collected and stepped as batches at
+ * the end, after which the log and apply stages are woken and outcomes are delivered.
+ *
+ * <p>An exception halts the node. The loop keeps draining the mailbox after the node has stopped,
+ * so that late requests are refused instead of lost.
+ *
+ * <p>Owned by the Raft stage, except where a method says otherwise.
  */
 final class NodeLoop extends Actor {
   private static final int MAX_ITEMS_PER_TURN = 1024;
   private static final long MAX_BYTES_PER_TURN = 4 << 20;
 
   private final NodeEnvironment environment;
+  private final CoreStatus statusBeforeBootstrap;
   private final Mailbox mailbox;
-  private final Calls calls;
-  private final LoopListener listener;
-  private final CoreStatus before;
+  private final ProposalTracker proposals;
+  private final ReadTracker reads;
+  private final AdminRequests adminRequests;
+  private final Outcomes outcomes;
+  private final Alarm deadlines;
+  private final HealthWatch health;
+  private final NodeLifecycle lifecycle;
+  private final Runnable publishMetrics;
+  private final Executor callbacks;
 
-  /** What our own stages said before there was a core: nobody has written or heard anything yet. */
+  /** Inputs from other stages that arrived before the core existed. */
   private final List<Input> early = new ArrayList<>();
 
-  /** Null until the founding is complete: nobody steps before (identity 6). */
+  /** Null until bootstrap completes, because the core must not run before that (identity 6). */
   private @Nullable RunningCore core;
 
   private long now;
-  private volatile @Nullable Runnable ending;
+  private volatile @Nullable Runnable shutdown;
   private @Nullable Refusal stoppedBecause;
 
   NodeLoop(
       NodeEnvironment environment,
-      CoreStatus before,
-      ApplyPipeline apply,
-      SharedParts shared,
-      LoopListener listener) {
+      CoreStatus statusBeforeBootstrap,
+      Mailbox mailbox,
+      ProposalTracker proposals,
+      ReadTracker reads,
+      AdminRequests adminRequests,
+      Outcomes outcomes,
+      Alarm deadlines,
+      HealthWatch health,
+      NodeLifecycle lifecycle,
+      Runnable publishMetrics) {
     super(environment.executor(NodeEnvironment.Stage.RAFT));
     this.environment = environment;
-    this.mailbox = shared.mailbox;
-    this.listener = listener;
-    this.before = before;
-    this.calls = new Calls(environment, shared, apply, task -> task(task));
+    this.statusBeforeBootstrap = statusBeforeBootstrap;
+    this.mailbox = mailbox;
+    this.proposals = proposals;
+    this.reads = reads;
+    this.adminRequests = adminRequests;
+    this.outcomes = outcomes;
+    this.deadlines = deadlines;
+    this.health = health;
+    this.lifecycle = lifecycle;
+    this.publishMetrics = publishMetrics;
+    this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
   }
 
-  /** Raft stage, once: from now on this core is stepped. */
-  void begin(RunningCore founded) {
+  /** Starts stepping the core. Called once. */
+  void start(RunningCore started) {
     if (stoppedBecause == null) {
-      core = founded;
-      founded.runner().resting.end();
-      passTime();
-      early.forEach(input -> step(input, Brought.NOTHING));
+      core = started;
+      started.runner().resting.end();
+      onCoreTimer();
+      early.forEach(this::step);
       early.clear();
     }
   }
 
-  // ---- a turn
-
-  @Override
-  boolean hasWork() {
-    return !mailbox.isEmpty() || ending != null;
-  }
-
-  @Override
-  void turn() {
-    now = environment.nanoTime();
-    endIfDue();
-    long bytes = 0;
-    for (int items = 0;
-        items < MAX_ITEMS_PER_TURN && bytes < MAX_BYTES_PER_TURN && ending == null;
-        items++) {
-      Mailbox.Item item = mailbox.poll();
-      if (item == null) {
-        break;
-      }
-      bytes += take(item);
-    }
-    if (ending != null) {
-      return; // what was taken ends with it
-    }
-    propose();
-    read();
-    if (core != null && stoppedBecause == null) {
-      long applicable = core.turned(now);
-      calls.applicable(applicable);
-      listener.turned(now, applicable);
-    }
-    calls.deliver();
-  }
-
-  private void endIfDue() {
-    Runnable end = ending;
-    if (end != null) {
-      ending = null;
-      end.run();
-    }
-  }
-
-  /** Handles it, or gathers it; says how many bytes it brought. */
-  private long take(Mailbox.Item item) {
-    if (item instanceof Mailbox.Proposals more) {
-      calls.add(more);
-      return more.bytes();
-    } else if (item instanceof Mailbox.Queries more) {
-      calls.add(more);
-    } else if (item instanceof Mailbox.Task task) {
-      task.task().run();
-    } else if (stoppedBecause == null && core != null) {
-      handle(item, core);
-    } else if (stoppedBecause == null && item instanceof Mailbox.Of of) {
-      early.add(of.input());
-    }
-    return item instanceof Mailbox.Received received ? received.entryBytes() : 0;
-  }
-
-  private void handle(Mailbox.Item item, RunningCore stepped) {
-    if (item instanceof Mailbox.Received received) {
-      Message message = received.message();
-      EntryBatch entries =
-          message instanceof Message.AppendEntries append ? append.entries() : EntryBatch.EMPTY;
-      Brought brought = entries.isEmpty() ? Brought.NOTHING : new Brought.Received(entries);
-      if (message instanceof Message.SnapshotChunk chunk) {
-        brought = new Brought.Chunk(chunk);
-      }
-      if (message instanceof Message.Heartbeat beat) {
-        if (beat.leaseNanos() > 0) { // it may have been sent since this turn began (protocol 31)
-          now = environment.nanoTime();
-        }
-        stepped.tellApplied(now);
-      }
-      step(new Input.Receive(message, received.sender()), brought);
-    } else if (item instanceof Mailbox.Of of) {
-      step(of.input(), Brought.NOTHING);
-    } else if (item instanceof Mailbox.ReadBack back) {
-      Input answer = stepped.runner().readBack(back);
-      if (answer != null) {
-        step(answer, Brought.NOTHING);
-      }
-    } else if (item instanceof Mailbox.SnapshotPart part) {
-      Input answer = stepped.runner().send(part);
-      if (answer != null) {
-        step(answer, Brought.NOTHING);
-      }
-    } else if (item instanceof Mailbox.ReadFailed failed) {
-      stepped.runner().readFailed(failed);
-    } else if (item instanceof Mailbox.WriteFailed failed) {
-      step(new Input.WriteFailed(failed.write()), Brought.NOTHING);
-      listener.writeFailed(failed.cause());
-    }
-  }
-
-  private void propose() {
-    Brought.Proposed proposed = calls.proposed(now);
-    if (proposed != null) {
-      long bytes = 0;
-      for (Proposal proposal : proposed.proposals()) {
-        bytes += proposal.payloadBytes();
-      }
-      int count = proposed.proposals().size();
-      calls.decided(step(new Input.Propose(proposed.ticket(), count, bytes), proposed));
-    }
-  }
-
-  private void read() {
-    if (calls.hasReads()) {
-      Refusal refusal = refusal();
-      if (refusal == null) {
-        now = environment.nanoTime(); // a lease and an age are judged by a time after the read came
-        calls.askReads(now, this::ask);
-        calls.readsWait();
-      } else {
-        calls.refuseReads(refusal);
-      }
-    }
-  }
-
-  private void ask(Input input) {
-    if (input instanceof Input.Watch && core != null) {
-      core.tellApplied(now);
-    }
-    step(input, Brought.NOTHING);
-  }
-
-  /** Why nothing is stepped: before the founding, and when the last step is over; or null. */
-  private @Nullable Refusal refusal() {
-    return stoppedBecause == null && core == null ? new Refusal.NotLeader() : stoppedBecause;
-  }
-
-  /** Why the proposals that this step brought were refused; null if they were not. */
-  private @Nullable Refusal step(Input input, Brought brought) {
-    return core == null || stoppedBecause != null ? refusal() : core.step(input, brought, now);
-  }
-
-  /** Raft stage: the time has come for which the core asked. */
-  void passTime() {
-    if (core != null && stoppedBecause == null) {
-      core.tellApplied(now);
-    }
-    step(new Input.Wake(), Brought.NOTHING);
-  }
-
-  // ---- from any thread
-
-  /** Something that waits for the raft stage, and is not bounded. */
-  void put(Mailbox.Item item) {
-    mailbox.put(item);
-    wake();
-  }
-
-  /** Something to do on the raft stage. */
-  void task(Runnable task) {
-    put(new Mailbox.Task(task));
-  }
-
-  /** From any of our own stages. */
-  void post(Input input) {
-    put(new Mailbox.Of(input));
-  }
-
-  /** As {@link #post}, from a thread that may be borrowed for a turn. */
-  void postHere(Input input) {
-    mailbox.put(new Mailbox.Of(input));
-    wakeBorrowing();
-  }
-
-  /** From a thread that may be borrowed for a turn, if the environment lends its threads. */
-  void wakeBorrowing() {
+  /** Any thread. Runs an idle loop on the calling thread, if the environment allows that. */
+  void wakeInline() {
     if (environment.lendsThreads()) {
       wakeHere();
     } else {
@@ -238,41 +96,218 @@ final class NodeLoop extends Actor {
     }
   }
 
-  /** A picture of the core; of a node that has ended the last one. */
-  void picture(Consumer<CoreStatus> receiver) {
-    task(() -> receiver.accept(status()));
-  }
-
-  /** Raft stage. */
   CoreStatus status() {
-    return core == null ? before : core.status();
+    return core == null ? statusBeforeBootstrap : core.status();
   }
 
-  /** Raft stage: one step now; false if nobody decides, for the founding is not complete. */
-  boolean decide(Input input) {
+  // ---- one iteration
+
+  @Override
+  boolean hasWork() {
+    return !mailbox.isEmpty() || shutdown != null;
+  }
+
+  @Override
+  void turn() {
+    now = environment.nanoTime();
+    shutDownIfRequested();
+    long bytes = 0;
+    for (int items = 0;
+        items < MAX_ITEMS_PER_TURN && bytes < MAX_BYTES_PER_TURN && shutdown == null;
+        items++) {
+      Mailbox.Item item = mailbox.poll();
+      if (item == null) {
+        break;
+      }
+      bytes += dispatch(item);
+    }
+    if (shutdown != null) {
+      return; // the shutdown refuses the requests collected so far
+    }
+    submitProposals();
+    submitReads();
+    if (core != null && stoppedBecause == null) {
+      long applicable = core.turned(now);
+      reads.releaseUpTo(applicable);
+      health.look(now, applicable);
+      lifecycle.checkGracefulClose(now);
+    }
+    outcomes.deliver(callbacks);
+    publishMetrics.run();
+  }
+
+  /** Handles or collects one item, and returns its payload size in bytes. */
+  private long dispatch(Mailbox.Item item) {
+    if (item instanceof Mailbox.Proposals batch) {
+      proposals.add(batch.proposals());
+      return batch.bytes();
+    } else if (item instanceof Mailbox.Received received) {
+      receive(received);
+      return received.entryBytes();
+    } else if (item instanceof Mailbox.Queries batch) {
+      reads.add(batch.queries());
+    } else if (item instanceof Mailbox.Task task) {
+      task.task().run();
+    } else if (item instanceof Mailbox.Admin admin) {
+      stepIfPresent(adminRequests.start(admin.request(), core != null, this::status));
+    } else if (stoppedBecause == null) {
+      handleInternal(item);
+    }
+    return 0;
+  }
+
+  private void receive(Mailbox.Received received) {
+    if (core == null || stoppedBecause != null) {
+      return;
+    }
+    Message message = received.message();
+    Brought payload = Brought.NOTHING;
+    if (message instanceof Message.AppendEntries append && !append.entries().isEmpty()) {
+      payload = new Brought.Received(append.entries());
+    } else if (message instanceof Message.SnapshotChunk chunk) {
+      payload = new Brought.Chunk(chunk);
+    } else if (message instanceof Message.Heartbeat heartbeat) {
+      if (heartbeat.leaseNanos() > 0) {
+        // A lease grant must not start before the heartbeat was sent, which may have been after
+        // this iteration began (protocol 31).
+        now = environment.nanoTime();
+      }
+      core.tellApplied(now);
+    }
+    step(new Input.Receive(message, received.sender()), payload);
+  }
+
+  /** Handles an item from one of this node's other stages. */
+  private void handleInternal(Mailbox.Item item) {
+    if (item instanceof Mailbox.CoreInput input) {
+      stepOrDefer(input.input());
+    } else if (item instanceof Mailbox.DiskSpace space) {
+      stepOrDefer(new Input.DiskSpace(space.available()));
+      health.room(space.available());
+    } else if (item instanceof Mailbox.Close close) {
+      if (lifecycle.beginGracefulClose(close.deadlineNanos())) {
+        step(new Input.Transfer(AdminRequests.NO_TICKET, null));
+      }
+    } else if (core != null && item instanceof Mailbox.Transfer transfer) {
+      stepIfPresent(core.runner().complete(transfer.result()));
+    } else if (core != null && item instanceof Mailbox.WriteFailed failed) {
+      step(new Input.WriteFailed(failed.write()));
+      haltAfterFailedWrite(failed.cause());
+    }
+  }
+
+  private void submitProposals() {
+    ProposalTracker.Batch batch = proposals.nextBatch(now);
+    if (batch != null) {
+      Brought payload = new Brought.Proposed(batch.input().ticket(), batch.proposals());
+      proposals.onBatchStepped(step(batch.input(), payload));
+    }
+  }
+
+  private void submitReads() {
+    if (reads.hasUnsubmitted()) {
+      Refusal refusal = notRunning();
+      if (refusal == null) {
+        now = environment.nanoTime(); // leases and staleness need a time after the reads arrived
+        reads.submit(now, this::stepRead);
+      } else {
+        reads.refuseUnsubmitted(refusal);
+      }
+    }
+  }
+
+  private void stepRead(Input input) {
+    if (input instanceof Input.Watch && core != null) {
+      core.tellApplied(now);
+    }
+    step(input);
+  }
+
+  private void stepOrDefer(Input input) {
+    if (core == null) {
+      early.add(input);
+    } else {
+      step(input);
+    }
+  }
+
+  private void stepIfPresent(@Nullable Input input) {
+    if (input != null) {
+      step(input);
+    }
+  }
+
+  private void step(Input input) {
     step(input, Brought.NOTHING);
-    return core != null;
   }
 
-  // ---- the end
+  /** Steps the core, and returns why the proposals in the payload were refused, if they were. */
+  private @Nullable Refusal step(Input input, Brought payload) {
+    return core == null || stoppedBecause != null ? notRunning() : core.step(input, payload, now);
+  }
+
+  /** The refusal for requests before the core starts or after it stops; null while it runs. */
+  private @Nullable Refusal notRunning() {
+    return stoppedBecause == null && core == null ? new Refusal.NotLeader() : stoppedBecause;
+  }
+
+  // ---- timers
+
+  /** Wakes the core at the time it asked for. */
+  void onCoreTimer() {
+    if (core != null && stoppedBecause == null) {
+      core.tellApplied(now);
+    }
+    step(new Input.Wake());
+  }
+
+  /** Fails the requests that are past their deadline, and arms the timer for the next one. */
+  void expireRequests() {
+    long time = environment.nanoTime();
+    deadlines.by(Math.min(proposals.expire(time), reads.expire(time)));
+  }
+
+  // ---- shutdown
+
+  /** A failed write leaves the log's content unknown until a restart reads it (durability D-e). */
+  private void haltAfterFailedWrite(IOException cause) {
+    lifecycle.halt(
+        "a write to the log failed ("
+            + (cause.getMessage() == null ? cause : cause.getMessage())
+            + "): mend the disk and restart the process; see docs/operations/failed-write.md",
+        cause);
+  }
 
   @Override
   void failed(Throwable cause) {
-    listener.crashed(cause);
+    lifecycle.halt(
+        "the raft stage threw " + cause + ": keep the files, report it, and restart the process",
+        cause);
   }
 
-  /** From any thread, once: the next thing that the raft stage does, before all that waits. */
-  void end(Runnable onRaftStage) {
-    ending = onRaftStage;
+  /** Any thread, once. Runs the shutdown task on the Raft stage, ahead of every queued item. */
+  void requestShutdown(Runnable task) {
+    shutdown = task;
     wake();
   }
 
-  /** On the raft stage, once: nothing is stepped any more; all calls that wait are told. */
-  void stop(Refusal because, String unknown) {
-    stoppedBecause = because;
+  private void shutDownIfRequested() {
+    Runnable task = shutdown;
+    if (task != null) {
+      shutdown = null;
+      task.run();
+    }
+  }
+
+  /** Stops stepping the core and completes every outstanding proposal and read. */
+  void stop(Refusal refusal, String unknownOutcome) {
+    stoppedBecause = refusal;
     if (core != null) {
       core.runner().stop();
     }
-    calls.stop(because, unknown);
+    deadlines.cancel();
+    proposals.stop(refusal, unknownOutcome);
+    reads.stop(refusal);
+    outcomes.deliver(callbacks);
   }
 }

@@ -19,382 +19,637 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.NodeEvents.LeaderView;
+import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.transport.DirectoryState;
+import io.bowline.raft.transport.Transport;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's node: its stages wired together, its start, its stop, and its fail-stop. Wrong is
- * worse than down: a broken invariant, a failed write or a state machine that throws ends it, keeps
- * its files and says why.
+ * One node of one group. Constructs, starts and stops the stages, and is the entry point for client
+ * requests and peer messages.
+ *
+ * <p>Data flows one way. Everything bound for the Raft stage enters the {@link Mailbox}, {@link
+ * NodeLoop} feeds it to the core, and {@link EffectRunner} passes the core's effects to the log,
+ * apply and transport stages, whose results return through the mailbox.
+ *
+ * <p>The node is fail-stop: a broken invariant, a failed write or an exception from the state
+ * machine halts it and leaves its files as they are.
+ *
+ * <p>Public methods may be called from any thread.
  */
 public final class NodeRuntime {
-  private final GroupId group;
-  private final NodeId self;
-  final NodeSetup setup;
+  private final NodeSetup setup;
   private final RaftStorage storage;
-  private final SharedParts shared;
-  private final NodeStages stages;
-  private final NodeLoop loop;
-  private final Entrance entrance;
   private final NodeWorld world;
-  private final NodeEnd end;
+  private final NodeMetrics metrics;
+  private final NodeObserver observer;
+  private final Refusals refusals;
+  private final Traces traces;
+  private final Levels levels;
+  private final Admission admission;
+  private final Mailbox mailbox;
+  private final PeerAddresses peers;
+  private final PeerDiagnostics diagnostics = new PeerDiagnostics();
+  private final ClientNews news;
+  private final SnapshotThrottle snapshotThrottle;
+  private final SnapshotBoard snapshots;
+  private final DiskWriter writer;
+  private final ReplicatedState state;
+  private final ApplyPipeline apply;
+  private final SnapshotTransfer transfer;
+  private final ReadTracker reads;
+  private final AdminRequests adminRequests;
+  private final HealthWatch health;
+  private final NodeLifecycle lifecycle;
+  private final HandshakeStage handshake;
+  private final StateChangeHandler stateChanges;
+  private final EffectRunner runner;
+  private final NodeLoop loop;
+  private final DirectoryState ownReplica;
 
-  /** When this node was opened. */
-  private final @Nullable SnapshotMeta committed;
+  /** The log prefix that a snapshot or a durable state machine covered at startup, if any. */
+  private final @Nullable SnapshotMeta committedAtStart;
 
-  private final GreetingStage greeting;
-  private final MemberDesk members;
-  private final LeaderDesk leadership;
-  final Farewell farewell;
-  private final Retirement retirement;
-  private final DirectoryState own;
-  private final GreetingStageListener founding;
-
-  /** Null until the founding is complete. Kept, for it is a hash, and every call asks for it. */
-  private volatile @Nullable FoundingId foundingId;
+  /** The last ticket given to a batch of proposals or reads. Owned by the Raft stage. */
+  private long lastTicket;
 
   /**
-   * Wires a node; {@link #start} sets it going.
+   * Constructs the stages. Nothing runs until {@link #start}.
    *
-   * @throws StorageException if the state machine holds a state that is not this log's, the
-   *     snapshots cannot be looked at, or either is of a level that this node has not
+   * @throws StorageException if the state machine's stored state belongs to another log, the
+   *     snapshots cannot be listed, or either needs a level that this node does not support
    */
   public NodeRuntime(NodeSetup setup) throws StorageException {
     this.setup = setup;
-    this.group = setup.group();
-    this.self = setup.core().self();
     this.storage = setup.storage();
     this.world = setup.world();
-    this.shared = new SharedParts(setup);
-    this.stages = new NodeStages(this, setup, shared);
-    this.loop = stages.loop;
-    this.members = new MemberDesk(loop, world);
-    this.leadership = new LeaderDesk(loop, shared.reports, world);
-    this.farewell = new Farewell(stages, shared, setup, this::closeNow);
-    this.retirement = new Retirement(stages, shared, world, setup.core().electionTimeoutNanos());
-    this.end = new NodeEnd(shared.metrics::close);
-    this.entrance = new Entrance(shared.mailbox, loop, shared.reports, this::closed);
+    this.metrics = setup.metrics();
+    GroupId group = setup.group();
+    NodeId self = setup.core().self();
+    RuntimeConfig config = setup.config();
+    Transport transport = setup.transport();
+    Membership initial = initialMembership(storage.identity());
+    boolean tracing = setup.tracer() != null;
+
+    // Reporting.
+    this.observer =
+        new NodeObserver(
+            group, transport, storage, world, setup.events(), metrics, setup.applicationLevel());
+    this.refusals = new Refusals(observer.events(), world::nanoTime);
+    this.traces = new Traces(setup.tracer(), group, self, world);
+    this.snapshots = new SnapshotBoard(world, setup.events(), observer.events()::tell);
+    this.news = new ClientNews(group, world.foreign());
+
+    // Objects that more than one stage uses. Each synchronizes its own state.
+    TailCache tail = new TailCache(config.tailCacheBytes());
+    if (setup.sharing() != null) {
+      tail.borrowsFrom(setup.sharing().caches());
+    }
+    PendingProposals pending = new PendingProposals();
+    this.admission = new Admission(config, world::nanoTime);
+    this.mailbox =
+        new Mailbox(
+            config,
+            admission,
+            tail::undurableBytes,
+            () -> loop().wake(),
+            () -> loop().wakeInline());
+    this.levels = new Levels(setup.applicationLevel());
+    this.peers = new PeerAddresses(group, self, transport, world.foreign(), initial, setup.hints());
+    this.snapshotThrottle = new SnapshotThrottle(world, config.snapshotBytesPerSecond());
+
+    // Log stage.
+    this.writer =
+        new DiskWriter(
+            storage,
+            world,
+            world.executor(NodeEnvironment.Stage.LOG),
+            config.idleNanos(),
+            metrics,
+            mailbox,
+            this::halt);
+
+    // Apply stage.
+    this.state =
+        new ReplicatedState(
+            world,
+            storage,
+            setup.applier(),
+            config,
+            initial,
+            levels,
+            snapshotThrottle,
+            snapshots,
+            metrics,
+            observer::setSessionCount,
+            this::compactLog);
+    this.apply =
+        new ApplyPipeline(
+            world,
+            state,
+            storage,
+            config.maxApplyBytes(),
+            levels,
+            tail,
+            pending,
+            admission,
+            metrics,
+            new ApplyWatch(metrics, world, tracing),
+            this::onApplied,
+            this::onStateLost,
+            this::halt);
+    this.committedAtStart = state.committed(storage);
+
+    // Raft stage: requests. The core refuses proposals and reads with the same effect, so both
+    // draw their tickets from one sequence.
+    LongSupplier tickets = () -> ++lastTicket;
+    Outcomes outcomes = new Outcomes(admission);
+    Alarm deadlines = new Alarm(world, mailbox::execute, () -> loop().expireRequests());
+    ProposalTracker proposals =
+        new ProposalTracker(
+            pending, outcomes, tickets, deadlines, metrics, mailbox::requestIteration);
+    this.reads =
+        new ReadTracker(outcomes, tickets, deadlines, metrics, apply::read, apply::lastApplied);
+    this.adminRequests =
+        new AdminRequests(world, request -> mailbox.put(new Mailbox.Admin(request)), mailbox::post);
+
+    // Raft stage: health, lifecycle and handshakes.
+    this.health =
+        new HealthWatch(
+            setup.core().electionTimeoutNanos(),
+            world,
+            apply,
+            writer,
+            mailbox::execute,
+            observer,
+            peers,
+            () -> diagnostics.describeVoters(self, peers.membership()));
+    this.lifecycle =
+        new NodeLifecycle(
+            group,
+            setup.core(),
+            world,
+            mailbox,
+            proposals,
+            peers,
+            news,
+            health,
+            observer,
+            metrics,
+            reason -> loop().requestShutdown(() -> stopStages(reason)));
     Founder founder = setup.founder();
-    this.own = founder.state();
-    this.founding = new GreetingStageListener(this, shared, founder.status());
-    this.committed = stages.state.committed(storage);
-    this.greeting =
-        new GreetingStage(group, self, storage, world, founder, shared.peers::counts, founding);
-    world.foreign().onFatal(this::outOfMemory);
+    this.ownReplica = founder.state();
+    this.handshake =
+        new HandshakeStage(
+            group,
+            setup.core(),
+            storage,
+            world,
+            founder,
+            peers,
+            diagnostics,
+            levels,
+            metrics,
+            mailbox::post,
+            this::onBootstrapped,
+            lifecycle::onRemoved,
+            this::halt);
+    this.stateChanges =
+        new StateChangeHandler(
+            ownReplica.incarnation(),
+            peers,
+            handshake,
+            news,
+            adminRequests,
+            health,
+            lifecycle,
+            observer);
+
+    // Raft stage: effects and the loop.
+    this.transfer =
+        new SnapshotTransfer(
+            self,
+            state.canRestore() ? storage.snapshots() : null,
+            world,
+            config,
+            snapshotThrottle,
+            snapshots,
+            () -> apply.askSnapshot(outcome -> {}),
+            apply::snapshotCame,
+            mailbox::postResult);
+    this.runner =
+        new EffectRunner(
+            new Outbox(group, self, transport, storage, world, tail, mailbox::postResult),
+            transfer,
+            writer,
+            tail,
+            new LogProgress(writer, apply, tail, metrics),
+            new AppendTimes(observer, world::nanoTime, tracing),
+            proposals,
+            reads,
+            new Alarm(world, mailbox::execute, () -> loop().onCoreTimer()),
+            new Resting(setup, tail, observer, mailbox::post),
+            stateChanges,
+            this::halt);
+    this.loop =
+        new NodeLoop(
+            world,
+            CoreStatus.beforeFounding(self, storage.ballot(), initial),
+            mailbox,
+            proposals,
+            reads,
+            adminRequests,
+            outcomes,
+            deadlines,
+            health,
+            lifecycle,
+            this::publishRequestMetrics);
+    world.foreign().onFatal(this::onOutOfMemory);
   }
 
-  private void outOfMemory(Throwable cause) {
-    halt("memory has run out (" + cause + "): give the process more and restart it", cause);
+  /** The bootstrap membership if bootstrap has completed, otherwise the configured members. */
+  private static Membership initialMembership(Identity identity) {
+    Membership bootstrapped = identity.founding().record();
+    return identity.founding().isComplete() && bootstrapped != null
+        ? bootstrapped
+        : identity.list();
+  }
+
+  // ---- startup
+
+  /** Starts the handshakes with peers. The core starts as soon as the group is bootstrapped. */
+  public void start() {
+    metrics.initialize();
+    Founding stored = storage.identity().founding();
+    Membership bootstrapped = stored.record();
+    if (stored.isComplete() && bootstrapped != null) {
+      startCore(bootstrapped);
+    } else {
+      peers.tell(peers.membership());
+    }
+    setup.transport().openGroup(setup.group());
+    handshake.start();
+  }
+
+  private void onBootstrapped(Membership bootstrapped) {
+    if (!lifecycle.isStopping()) {
+      observer.onBootstrapped(bootstrapped);
+      startCore(bootstrapped);
+    }
+  }
+
+  /** Creates the core. No vote or entry may be written before bootstrap is durable (identity 6). */
+  private void startCore(Membership bootstrapped) {
+    RaftCore core =
+        new RaftCore(
+            setup.core(),
+            storage.ballot(),
+            storage.log(),
+            bootstrapped,
+            committedAtStart,
+            world.random("core"));
+    peers.tell(core.status().effective());
+    observer.onCoreStarted(core.status());
+    FoundingId bootstrapId = Objects.requireNonNull(storage.identity().founding().id());
+    lifecycle.onBootstrapped(bootstrapId);
+    reads.setBootstrapId(bootstrapId);
+    apply.begin(bootstrapped);
+    runner.begins(core.status().commitIndex());
+    MembershipAt committed = core.status().committed();
+    stateChanges.onMembershipCommitted(committed.id().index(), committed.membership());
+    PeerFigures peerMetrics = new PeerFigures(metrics, storage::bytesFrom);
+    mailbox.execute(
+        () -> loop.start(new RunningCore(core, runner, peerMetrics, apply::lastApplied)));
+    mailbox.post(HandshakeStage.replicaInput(setup.core().self(), ownReplica));
+    if (setup.core().mayRest()) {
+      mailbox.post(new Input.Lot(setup.group().value().hashCode()));
+    }
+  }
+
+  // ---- requests and messages
+
+  /**
+   * Queues proposals for the Raft stage, all or none.
+   *
+   * @param inline whether the Raft stage may run on the calling thread
+   * @return the reason for rejecting them, or null if they were queued
+   */
+  public @Nullable Refusal propose(List<? extends Proposal> proposals, boolean inline) {
+    Refusal unavailable = unavailable();
+    if (unavailable != null) {
+      return unavailable;
+    }
+    long bytes = 0;
+    for (Proposal proposal : proposals) {
+      bytes += proposal.payloadBytes();
+    }
+    return afterOffer(mailbox.offer(new Mailbox.Proposals(proposals, bytes)), inline, List.of());
+  }
+
+  /**
+   * Queues reads and watches for the Raft stage, all or none.
+   *
+   * @param inline whether the Raft stage may run on the calling thread
+   * @return the reason for rejecting them, or null if they were queued
+   */
+  public @Nullable Refusal read(List<? extends Query> queries, boolean inline) {
+    Refusal unavailable = unavailable();
+    if (unavailable != null) {
+      return unavailable;
+    }
+    return afterOffer(mailbox.offer(new Mailbox.Queries(queries)), inline, queries);
+  }
+
+  /** Why the node accepts no requests at all, or null if it accepts them. */
+  private @Nullable Refusal unavailable() {
+    Refusal refusal = lifecycle.refusal();
+    return refusal != null || foundingId() != null
+        ? refusal
+        : new Refusal.NotFounded(founding().text());
+  }
+
+  private @Nullable Refusal afterOffer(
+      @Nullable Refusal overload, boolean inline, List<? extends Query> queries) {
+    if (overload == null) {
+      if (inline) {
+        loop.wakeInline();
+      } else {
+        loop.wake();
+      }
+      return null;
+    }
+    // An overloaded follower redirects the client, because retrying here could never succeed.
+    boolean wouldServe =
+        observer.view().role() == NodeRole.LEADER
+            || queries.stream().anyMatch(query -> !query.mode.needsLeader());
+    return wouldServe ? overload : new Refusal.NotLeader();
+  }
+
+  /** Queues a peer's message, or drops it if the core is not running or the mailbox is full. */
+  public void received(Message message, Incarnation sender) {
+    if (foundingId() != null
+        && !lifecycle.isStopping()
+        && mailbox.offer(new Mailbox.Received(message, sender))) {
+      loop.wakeInline();
+    }
+  }
+
+  /**
+   * Takes the transport's hint that a peer's process has exited. If that peer is the leader, an
+   * election can start before the election timeout (protocol 30).
+   */
+  public void onPeerExited(NodeId peer, long connection) {
+    LeaderView view = view();
+    if (peer.equals(view.leader())) {
+      mailbox.post(new Input.LeaderGone(peer, view.term(), connection));
+    }
+  }
+
+  /** Takes a snapshot now. The receiver runs on the callback executor. */
+  public void snapshot(Consumer<SnapshotOutcome> receiver) {
+    apply.askSnapshot(outcome -> callbacks().execute(() -> receiver.accept(outcome)));
+  }
+
+  /** The entry point for membership changes and leadership transfers. */
+  public AdminRequests adminRequests() {
+    return adminRequests;
+  }
+
+  /** The receiver of the transport's handshake events. */
+  public Handshakes handshakes() {
+    return handshake;
+  }
+
+  // ---- actions that involve more than one stage
+
+  /** Apply stage. Wakes the Raft stage only if it is waiting for the apply index to advance. */
+  private void onApplied() {
+    if (health.awaitsApply() || lifecycle.isClosingGracefully()) {
+      loop.wake();
+    }
+  }
+
+  /** Apply stage. Only a peer can replace lost state, so a sole member halts (durability P6). */
+  private void onStateLost(boolean lost) {
+    mailbox.post(new Input.StateLost(lost));
+    if (lost && membership().members().size() == 1 && storage.remembered().isEmpty()) {
+      String reason =
+          "no snapshot is whole, and it is the only member: see docs/operations/damaged-log.md";
+      halt(reason, new StorageException(reason));
+    } else if (lost) {
+      observer.onStateLost();
+    }
+  }
+
+  /** Discards the log prefix that neither a retained snapshot nor a snapshot transfer needs. */
+  private void compactLog() {
+    SnapshotFiles files = storage.snapshots();
+    if (files != null) {
+      writer.compact(transfer.compactable(files, state::logBytesBehind));
+    }
+  }
+
+  private void publishRequestMetrics() {
+    admission.measure(metrics);
+    refusals.measure(metrics);
+  }
+
+  // ---- status
+
+  /** Passes the core's status, or its final status, to the receiver on the callback executor. */
+  public void status(Consumer<CoreStatus> receiver) {
+    statusOnRaftStage(status -> callbacks().execute(() -> receiver.accept(status)));
+  }
+
+  /** Like {@link #status}, but the receiver runs on the Raft stage and must not block. */
+  public void statusOnRaftStage(Consumer<CoreStatus> receiver) {
+    mailbox.execute(() -> receiver.accept(loop.status()));
+  }
+
+  /** The current role, term and leader. A stopped node is a follower without a leader. */
+  public LeaderView view() {
+    LeaderView view = observer.view();
+    return lifecycle.isStopping()
+        ? new LeaderView(NodeRole.FOLLOWER, view.term(), null, null)
+        : view;
+  }
+
+  /** The progress of the group's bootstrap on this node. */
+  public FoundingStatus founding() {
+    return handshake.bootstrapStatus();
+  }
+
+  /** The bootstrap ID, or null until bootstrap has completed on this node. */
+  public @Nullable FoundingId foundingId() {
+    return lifecycle.bootstrapId();
+  }
+
+  /** The index of the membership entry that removed this replica, if one is known. */
+  public OptionalLong removedAt() {
+    return lifecycle.removedAt();
+  }
+
+  /** The last handshake failure with the peer since it was last connected, or null. */
+  public @Nullable String handshakeFailure(NodeId peer) {
+    return diagnostics.lastFailure(peer);
+  }
+
+  /** The effective membership, which may not be committed yet. */
+  public Membership membership() {
+    return peers.membership();
+  }
+
+  /** The group's application level as of the last applied entry. */
+  public int applicationLevel() {
+    return levels.application();
+  }
+
+  /** The index of the last entry applied to the state machine. */
+  public long lastApplied() {
+    return apply.lastApplied();
+  }
+
+  /** The size of the log on disk. */
+  public long logBytes() {
+    return storage.logBytes();
+  }
+
+  /** The approximate size on disk of the entries from {@code index} on. */
+  public long logBytesFrom(long index) {
+    return storage.bytesFrom(index);
+  }
+
+  /** Events, and the status that the core does not track. */
+  public NodeObserver observer() {
+    return observer;
+  }
+
+  /** The newest snapshot and the snapshot work in progress. */
+  public SnapshotBoard snapshots() {
+    return snapshots;
+  }
+
+  /** Publishes member addresses to connected clients. */
+  public ClientNews news() {
+    return news;
+  }
+
+  /** Reports traced proposals to the host's tracer. */
+  public Traces traces() {
+    return traces;
+  }
+
+  /** Counts refusals by reason. */
+  public Refusals refusals() {
+    return refusals;
+  }
+
+  /** The executor for user callbacks. */
+  public Executor callbacks() {
+    return world.executor(NodeEnvironment.Stage.CALLBACK);
+  }
+
+  NodeSetup setup() {
+    return setup;
   }
 
   NodeLoop loop() {
     return loop;
   }
 
-  HealthWatch health() {
-    return stages.health;
+  Mailbox mailbox() {
+    return mailbox;
   }
 
-  /** Where operators' wishes about the members wait. */
-  public MemberDesk members() {
-    return members;
+  Admission admission() {
+    return admission;
   }
 
-  /** Where transfers wait, and hints about the leader go. */
-  public LeaderDesk leadership() {
-    return leadership;
+  NodeLifecycle lifecycle() {
+    return lifecycle;
   }
 
-  /** Where clients hear of the members. */
-  public ClientNews news() {
-    return shared.news;
-  }
-
-  /** Where traced proposals are told of. */
-  public Traces traces() {
-    return shared.traces;
-  }
-
-  /** What an operator reads beside the core's picture. */
-  public Vitals vitals() {
-    return shared.vitals;
-  }
-
-  /** Where refusals are counted. */
-  public Refusals refusals() {
-    return shared.refusals;
-  }
-
-  /** Raft stage: another membership is in force, and may name who waits to be added. */
-  void greetNewMembers() {
-    greeting.membershipChanged();
-  }
-
-  /** That membership is the newest one that is known to be committed. Any thread. */
-  void committed(long index, Membership membership) {
-    greeting.committed(membership);
-    shared.news.committed(Objects.requireNonNull(foundingId()), index, membership);
-    membership.removedAt(own.incarnation()).ifPresent(this::removed);
-  }
-
-  /** The membership at that index has removed this directory. Any thread. */
-  void removed(long index) {
-    loop.task(
-        () -> {
-          if (!isEnded()) {
-            retirement.removed(index);
-          }
-        });
-  }
-
-  /** The index that removed this directory, if it has heard of one. Any thread. */
-  public OptionalLong removedAt() {
-    return retirement.index();
-  }
-
-  /** What was last amiss in the handshake with that node; null if nothing. Any thread. */
-  public @Nullable String complaint(NodeId peer) {
-    return greeting.complaint(peer);
-  }
-
-  boolean isEnded() {
-    return end.hasBegun();
-  }
-
-  NodeReports reports() {
-    return shared.reports;
-  }
-
-  /** Gets to know the peers; as soon as the group is founded the core takes its first step. */
-  public void start() {
-    shared.reports.opened();
-    Founding stored = storage.identity().founding();
-    Membership record = stored.record();
-    if (stored.isComplete() && record != null) {
-      begin(record);
-    } else {
-      shared.peers.tell(shared.peers.membership());
-    }
-    setup.transport().openGroup(group);
-    greeting.start();
-  }
-
-  /** No ballot and no log write is issued before this (identity 6). */
-  void begin(Membership record) {
-    RaftCore core =
-        new RaftCore(
-            setup.core(), storage.ballot(), storage.log(), record, committed, world.random("core"));
-    shared.peers.tell(core.status().effective());
-
-    shared.reports.started(core.status(), storage);
-    setup.events().membershipChanged(membership());
-    foundingId = storage.identity().founding().id();
-    shared.memberReads.founded(Objects.requireNonNull(foundingId));
-    stages.apply.begin(record);
-    stages.runner.begins(core.status().commitIndex());
-    MembershipAt settled = core.status().committed();
-    committed(settled.id().index(), settled.membership());
-    PeerFigures figures = new PeerFigures(shared.metrics, storage::bytesFrom);
-    loop.task(() -> loop.begin(new RunningCore(core, stages.runner, figures, this::lastApplied)));
-    loop.post(GreetingStageListener.toCore(self, own));
-    if (setup.core().mayRest()) {
-      loop.post(new Input.Lot(group.value().hashCode()));
-    }
-  }
-
-  /** How far the founding of the group is here. Any thread. */
-  public FoundingStatus founding() {
-    return founding.status();
-  }
-
-  /** By which founding this node serves; null while it is not complete here. Any thread. */
-  public @Nullable FoundingId foundingId() {
-    return foundingId;
-  }
-
-  /** Where the transport tells of handshakes, on its threads. */
-  public Handshakes handshakes() {
-    return greeting;
-  }
+  // ---- shutdown
 
   /**
-   * Hands proposals to the raft stage; null, or why none of them was taken. Any thread.
+   * Closes the node: a leader transfers leadership, queued writes finish and the files are closed.
+   * Idempotent, and allowed after a halt.
    *
-   * @param lent whether the raft stage may borrow the calling thread for a turn
+   * @param transferNanos time limit for the leadership transfer; zero skips the transfer
+   * @return completes, on one of the node's threads, once the log is closed and the state machine
+   *     has returned from its last call
    */
-  public @Nullable Refusal propose(List<? extends Proposal> proposals, boolean lent) {
-    return entrance.propose(proposals, lent);
+  public CompletableFuture<@Nullable Void> close(long transferNanos) {
+    return lifecycle.close(transferNanos);
   }
 
-  /**
-   * Hands reads and watches to the raft stage; null, or why none was taken. Any thread.
-   *
-   * @param lent whether the raft stage may borrow the calling thread for a turn
-   */
-  public @Nullable Refusal read(List<? extends Query> queries, boolean lent) {
-    return entrance.read(queries, lent);
-  }
-
-  /** Why no call is taken; null if calls are. */
-  private @Nullable Refusal closed() {
-    if (end.hasBegun()) {
-      return closedRefusal();
-    }
-    Refusal removed = retirement.refusal();
-    return foundingId != null || removed != null
-        ? removed
-        : new Refusal.NotFounded(founding().text());
-  }
-
-  private Refusal closedRefusal() {
-    return end.refusal(self, group, world.nanoTime());
-  }
-
-  /** A peer's message. Any thread. */
-  public void received(Message message, Incarnation sender) {
-    if (foundingId != null
-        && !end.hasBegun()
-        && shared.mailbox.offer(new Mailbox.Received(message, sender))) {
-      loop.wakeBorrowing();
-    }
-  }
-
-  /** Role, term, leader and where it listens. Any thread. */
-  public LeaderView view() {
-    LeaderView now = shared.reports.view();
-    return end.hasBegun() ? new LeaderView(NodeRole.FOLLOWER, now.term(), null, null) : now;
-  }
-
-  /** Takes a snapshot now; the receiver hears on the callback executor what became of it. */
-  public void snapshot(Consumer<SnapshotOutcome> receiver) {
-    stages.apply.askSnapshot(outcome -> callbacks().execute(() -> receiver.accept(outcome)));
-  }
-
-  /** What is done with snapshots. Any thread. */
-  public SnapshotBoard snapshots() {
-    return shared.snapshots;
-  }
-
-  /** What the log takes on the disk. Any thread. */
-  public long logBytes() {
-    return storage.logBytes();
-  }
-
-  /** What the entries from that index on take on the disk, roughly. Any thread. */
-  public long logBytesFrom(long index) {
-    return storage.bytesFrom(index);
-  }
-
-  /** The membership in force. Any thread. */
-  public Membership membership() {
-    return shared.peers.membership();
-  }
-
-  /** The group's, as far as the log is applied here. Any thread. */
-  public int applicationLevel() {
-    return shared.levels.application();
-  }
-
-  /** The last index whose effect is in the state machine. Any thread. */
-  public long lastApplied() {
-    return stages.apply.lastApplied();
-  }
-
-  /** A picture of the core, on the callback executor; of a node that has ended the last one. */
-  public void status(Consumer<CoreStatus> receiver) {
-    loop.picture(picture -> callbacks().execute(() -> receiver.accept(picture)));
-  }
-
-  /** Why the node stopped for good; null if it did not. */
-  public @Nullable String haltedBecause() {
-    return end.haltedBecause();
-  }
-
-  /** Where the embedder's code is called. */
-  public Executor callbacks() {
-    return world.executor(NodeEnvironment.Stage.CALLBACK);
-  }
-
-  private void closeNow() {
-    end("the node was closed before it was seen committed or overwritten", null, null);
-  }
-
-  /**
-   * Ends in order: a leader hands over, for so long at most; what waits is written, the files are
-   * closed. Idempotent, also after a halt.
-   *
-   * @return completes, on a stage of ours, when the log is closed and the state machine left
-   */
-  public CompletableFuture<@Nullable Void> close(long handOverNanos) {
-    farewell.begin(handOverNanos);
-    return end.closed();
-  }
-
-  /** Completes, on the log stage, when no write can be issued any more and the lock is released. */
+  /** Completes, on the log stage, once the log is closed and the directory lock is released. */
   public CompletableFuture<@Nullable Void> released() {
-    return end.released();
+    return lifecycle.logClosed();
   }
 
-  /** What keeps the node from being closed; null once nothing does. */
+  /** Describes what {@link #close} is still waiting for, or returns null if it has finished. */
   public @Nullable String unclosed() {
-    return end.unclosed(stages.writer.isWriting());
+    return lifecycle.closeBlocker(writer.isWriting());
   }
 
-  /** Whether nothing of it runs, waits or will: what a node that was closed must become. */
+  /** Why the node halted, or null if it is running or was closed normally. */
+  public @Nullable String haltedBecause() {
+    return lifecycle.haltReason();
+  }
+
+  /** Whether no task or timer of this node is running or scheduled, as required after closing. */
   public boolean isStill() {
     return loop.isStill()
-        && greeting.isStill()
-        && stages.writer.isStill()
-        && stages.apply.isStill()
-        && stages.apply.writesNoSnapshot()
+        && handshake.isStill()
+        && writer.isStill()
+        && apply.isStill()
+        && apply.writesNoSnapshot()
         && world.underWay() == 0;
   }
 
-  /** Code that is not ours threw on a thread that is not ours: memory that has run out ends it. */
-  public void threw(String seam, Throwable cause) {
-    world.foreign().threw(seam, cause);
+  /** Logs a failure of user code on a caller's thread. A fatal JVM error halts the node. */
+  public void threw(String source, Throwable cause) {
+    world.foreign().threw(source, cause);
   }
 
-  /** Ends at once: nothing is acknowledged, voted or told any more; the files stay as they are. */
+  private void onOutOfMemory(Throwable cause) {
+    halt("memory has run out (" + cause + "): give the process more and restart it", cause);
+  }
+
   void halt(String reason, @Nullable Throwable cause) {
-    end("the node halted: " + reason, reason, cause);
+    lifecycle.halt(reason, cause);
   }
 
-  /** Once, whoever is first; a halted node may be closed, which changes nothing more. */
-  private void end(String unknown, @Nullable String halted, @Nullable Throwable cause) {
-    if (end.begin(halted, world.nanoTime())) {
-      loop.end(() -> endOnRaftStage(unknown, halted, cause));
-    }
-  }
-
-  /** Each step whatever becomes of the one before: the log is closed in any case. */
-  private void endOnRaftStage(String unknown, @Nullable String halted, @Nullable Throwable cause) {
+  /** Raft stage, once. The log is closed even if an earlier step throws. */
+  private void stopStages(NodeLifecycle.StopReason reason) {
     try {
-      greeting.stop();
-      shared.snapshotPace.end();
-      shared.snapshots.stop();
-      members.stop(unknown);
-      leadership.stop(unknown);
-      farewell.stop();
-      retirement.stop();
-      loop.stop(closedRefusal(), unknown);
+      handshake.stop();
+      snapshotThrottle.end();
+      snapshots.stop();
+      adminRequests.stop(reason.unknownOutcome());
+      lifecycle.cancelTimers();
+      loop.stop(Objects.requireNonNull(lifecycle.refusal()), reason.unknownOutcome());
     } finally {
-      stages.apply.stop();
-      stages.apply.retire(end::applyLeft);
-      stages.writer.close(end::logReleased);
+      apply.stop();
+      apply.retire(lifecycle::onApplyStopped);
+      writer.close(lifecycle::onLogClosed);
     }
-    world.foreign().call("the transport", () -> setup.transport().closeGroup(group));
-    shared.reports.ended(halted, cause, lastApplied());
-    stages.health.end();
-    if (halted != null) {
-      setup.events().halted(halted, cause);
+    world.foreign().call("the transport", () -> setup.transport().closeGroup(setup.group()));
+    String haltReason = reason.haltReason();
+    observer.onStopped(haltReason, reason.cause(), lastApplied());
+    health.end();
+    if (haltReason != null) {
+      setup.events().halted(haltReason, reason.cause());
     }
   }
 }

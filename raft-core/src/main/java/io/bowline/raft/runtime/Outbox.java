@@ -31,7 +31,7 @@ final class Outbox {
   private final Executor background;
   private final Foreign foreign;
   private final TailCache tail;
-  private final Consumer<Mailbox.Item> raftStage;
+  private final Consumer<TransferResult> raftStage;
   private final HeldSends held = new HeldSends(send -> transmit(send.to(), send.message()));
   private Leadership leadership;
 
@@ -43,7 +43,7 @@ final class Outbox {
       RaftStorage storage,
       NodeWorld world,
       TailCache tail,
-      Consumer<Mailbox.Item> raftStage) {
+      Consumer<TransferResult> raftStage) {
     this.group = group;
     this.self = self;
     this.transport = transport;
@@ -103,12 +103,12 @@ final class Outbox {
 
   /** On the background stage. Whatever happens there is an answer: a peer waits for it. */
   private void readBack(Effect.SendEntries ask) {
-    Mailbox.Item answer = new Mailbox.Of(failed(ask));
+    TransferResult answer = new TransferResult.CoreInput(failed(ask));
     try {
       EntryBatch read = storage.read(ask.firstIndex(), ask.maxBytes());
-      answer = new Mailbox.ReadBack(ask, read.isEmpty() ? null : read);
+      answer = new TransferResult.EntriesRead(ask, read.isEmpty() ? null : read);
     } catch (StorageException e) {
-      answer = new Mailbox.ReadFailed(ask, e);
+      answer = new TransferResult.ReadFailed(ask, e);
     } finally { // the stage for background work logs the error
       raftStage.accept(answer);
     }
@@ -137,8 +137,8 @@ final class Outbox {
   }
 
   /** Sends a part of a snapshot; the answer, or null if this node no longer leads that term. */
-  @Nullable Input send(Mailbox.SnapshotPart part) {
-    Effect.SendSnapshot ask = part.ask();
+  @Nullable Input send(TransferResult.ChunkRead part) {
+    Effect.SendSnapshot ask = part.request();
     Message.SnapshotChunk chunk = part.chunk();
     if (ask.term() != leadership.term()) {
       return null;

@@ -43,21 +43,14 @@ final class PeerFigures {
       peers.add(peer);
       long lag = Math.max(0, core.last().index() - to.matchIndex());
       long lagBytes = lag == 0 ? 0 : bytesFrom.applyAsLong(to.matchIndex() + 1);
-      tell(peer, lag, lagBytes, to.inflightBytes(), number(to.state()));
+      metrics.setPeerProgress(peer, lag, lagBytes, to.inflightBytes(), number(to.state()));
     }
     for (NodeId peer : told) {
       if (!peers.contains(peer)) {
-        tell(peer, 0, 0, 0, 0);
+        metrics.setPeerProgress(peer, 0, 0, 0, 0);
       }
     }
     told = peers;
-  }
-
-  private void tell(NodeId peer, long lag, long lagBytes, long inflightBytes, long state) {
-    metrics.set("bowline.peer.lag.entries", peer, lag);
-    metrics.set("bowline.peer.lag.bytes", peer, lagBytes);
-    metrics.set("bowline.peer.inflight.bytes", peer, inflightBytes);
-    metrics.set("bowline.peer.state", peer, state);
   }
 
   private static long number(String state) {

@@ -73,8 +73,7 @@ public final class Refusals {
       for (int kind = 0; kind < REASONS.size(); kind++) {
         long count = counts.get(kind);
         if (count > measured[kind]) {
-          metrics.add(
-              "bowline.refusals.total", "reason", REASONS.get(kind), count - measured[kind]);
+          metrics.countRefusals(REASONS.get(kind), count - measured[kind]);
           measured[kind] = count;
           tell(kind);
         }

@@ -16,6 +16,7 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.InputStream;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +38,7 @@ final class ReplicatedState {
   private final NodeWorld environment;
   private final Applier applier;
   private final Levels levels;
-  private final Vitals vitals;
+  private final IntConsumer sessionCount;
   private final @Nullable SnapshotJob job;
   private final @Nullable StateRestore restore;
   private final @Nullable StoredState stored;
@@ -52,16 +53,26 @@ final class ReplicatedState {
   private boolean wasLost;
 
   /** {@code compact} runs when a snapshot was taken: the log may be needed less. */
-  ReplicatedState(NodeSetup setup, SharedParts shared, Runnable compact) throws StorageException {
-    RaftStorage storage = setup.storage();
-    this.environment = setup.world();
-    this.applier = setup.applier();
-    this.levels = shared.levels;
-    this.vitals = shared.vitals;
+  ReplicatedState(
+      NodeWorld environment,
+      RaftStorage storage,
+      Applier applier,
+      RuntimeConfig config,
+      Membership initial,
+      Levels levels,
+      SnapshotThrottle throttle,
+      SnapshotBoard board,
+      NodeMetrics metrics,
+      IntConsumer sessionCount,
+      Runnable compact)
+      throws StorageException {
+    this.environment = environment;
+    this.applier = applier;
+    this.levels = levels;
+    this.sessionCount = sessionCount;
     Applier.Durable durable = applier.durable();
-    this.stored = durable == null ? null : new StoredState(durable, storage, shared.initial);
-    this.sessions =
-        stored == null ? new SessionTable(shared.initial.settings()) : stored.sessions();
+    this.stored = durable == null ? null : new StoredState(durable, storage, initial);
+    this.sessions = stored == null ? new SessionTable(initial.settings()) : stored.sessions();
     this.logBegins = storage.log().before().index();
     SnapshotFiles files = storage.snapshots();
     Applier.Snapshots machine = applier.snapshots();
@@ -73,24 +84,10 @@ final class ReplicatedState {
     } else {
       this.job =
           new SnapshotJob(
-              files,
-              source,
-              storage,
-              environment,
-              setup.config(),
-              shared.snapshotPace,
-              shared.snapshots,
-              compact,
-              shared.metrics);
+              files, source, storage, environment, config, throttle, board, compact, metrics);
       this.restore =
           new StateRestore(
-              files,
-              source,
-              environment,
-              shared.snapshotPace,
-              shared.snapshots,
-              setup.config().compression(),
-              levels);
+              files, source, environment, throttle, board, config.compression(), levels);
     }
   }
 
@@ -127,9 +124,8 @@ final class ReplicatedState {
   }
 
   void measure(NodeMetrics metrics) {
-    vitals.sessions = sessions.size();
-    metrics.set("bowline.sessions.open", sessions.size());
-    metrics.set("bowline.sessions.hash", sessions.hash() >>> 12); // 52 bits, which a double holds
+    sessionCount.accept(sessions.size());
+    metrics.setSessions(sessions.size(), sessions.hash());
   }
 
   // ---- restored
@@ -257,7 +253,7 @@ final class ReplicatedState {
       return null;
     }
     sessions = restored.sessions();
-    vitals.sessions = sessions.size();
+    sessionCount.accept(sessions.size());
     if (stored != null) {
       stored.restored(restored.meta(), sessions);
     }

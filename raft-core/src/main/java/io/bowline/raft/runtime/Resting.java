@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class Resting {
   private final NodeSetup setup;
   private final TailCache tail;
-  private final Vitals vitals;
+  private final NodeObserver observer;
   private final Consumer<Input> raftStage;
   private RestingGroups.@Nullable Stay stay;
   private List<Peer> with = List.of();
@@ -22,10 +22,10 @@ final class Resting {
   private long rests;
 
   /** {@code raftStage} has the core stepped, from any thread. */
-  Resting(NodeSetup setup, SharedParts shared, Consumer<Input> raftStage) {
+  Resting(NodeSetup setup, TailCache tail, NodeObserver observer, Consumer<Input> raftStage) {
     this.setup = setup;
-    this.tail = shared.tail;
-    this.vitals = shared.vitals;
+    this.tail = tail;
+    this.observer = observer;
     this.raftStage = raftStage;
   }
 
@@ -33,7 +33,7 @@ final class Resting {
     stop();
     tail.forget();
     with = rest.with();
-    vitals.rest = ++rests;
+    observer.setQuiescencePeriod(++rests);
     stay =
         Objects.requireNonNull(setup.sharing())
             .resting()
@@ -55,7 +55,7 @@ final class Resting {
     if (stay != null) {
       stay.leave();
       stay = null;
-      vitals.rest = 0;
+      observer.setQuiescencePeriod(0);
     }
   }
 

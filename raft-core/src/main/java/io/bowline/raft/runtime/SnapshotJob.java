@@ -101,7 +101,7 @@ final class SnapshotJob {
 
   /** Once, at the start. */
   void begin() {
-    metrics.set("bowline.snapshot.bytes", foundBytes);
+    metrics.setSnapshotBytes(foundBytes);
   }
 
   /**
@@ -254,9 +254,7 @@ final class SnapshotJob {
 
   private void taken(SnapshotMeta meta, long bytes, long nanos) {
     board.taken(meta.last().index(), bytes, nanos);
-    metrics.set("bowline.snapshot.index", meta.last().index());
-    metrics.set("bowline.snapshot.bytes", bytes);
-    metrics.time("bowline.snapshot.seconds", nanos);
+    metrics.recordSnapshot(meta.last().index(), bytes, nanos);
     log.info("snapshot taken", "index", meta.last(), "bytes", bytes, "millis", nanos / 1_000_000);
     compact.run();
   }

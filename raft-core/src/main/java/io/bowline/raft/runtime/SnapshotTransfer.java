@@ -29,8 +29,8 @@ final class SnapshotTransfer {
   private final SnapshotBoard board;
   private final long maxPinnedLogBytes;
   private final Foreign foreign;
-  private final ApplyPipeline apply;
-  private final Consumer<Mailbox.Item> raftStage;
+  private final Runnable onReceived;
+  private final Consumer<TransferResult> raftStage;
 
   /** Whether a chunk is being kept, or all of them are being read back. */
   private final AtomicBoolean takes = new AtomicBoolean();
@@ -56,8 +56,9 @@ final class SnapshotTransfer {
       RuntimeConfig config,
       SnapshotThrottle pace,
       SnapshotBoard board,
-      ApplyPipeline apply,
-      Consumer<Mailbox.Item> raftStage) {
+      Runnable takeSnapshot,
+      Runnable onReceived,
+      Consumer<TransferResult> raftStage) {
     this.environment = world;
     this.background = world.executor(NodeEnvironment.Stage.BACKGROUND);
     this.state = world.executor(NodeEnvironment.Stage.STATE);
@@ -67,10 +68,8 @@ final class SnapshotTransfer {
     this.maxPinnedLogBytes = config.maxPinnedLogBytes();
     this.files = files;
     this.outlet =
-        files == null
-            ? null
-            : new SnapshotOutlet(self, files, world, board, () -> apply.askSnapshot(taken -> {}));
-    this.apply = apply;
+        files == null ? null : new SnapshotOutlet(self, files, world, board, takeSnapshot);
+    this.onReceived = onReceived;
     this.raftStage = raftStage;
   }
 
@@ -81,7 +80,7 @@ final class SnapshotTransfer {
     Runnable reading =
         () -> {
           Message.SnapshotChunk chunk = read(ask);
-          Mailbox.Item answer = new Mailbox.SnapshotPart(ask, chunk);
+          TransferResult answer = new TransferResult.ChunkRead(ask, chunk);
           long pause = chunk == null ? 0 : pace.pauseNanos(chunk.bytes().length());
           if (pause == 0) {
             raftStage.accept(answer);
@@ -96,7 +95,7 @@ final class SnapshotTransfer {
       background.execute(reading);
     } catch (RuntimeException e) { // nobody will read it: the core asks again by itself
       foreign.tell("background work is refused: a snapshot is sent later", e);
-      raftStage.accept(new Mailbox.SnapshotPart(ask, null));
+      raftStage.accept(new TransferResult.ChunkRead(ask, null));
     }
   }
 
@@ -144,7 +143,7 @@ final class SnapshotTransfer {
       long offset = into.store(chunk, pace);
       reached(from, chunk, offset);
       raftStage.accept(
-          new Mailbox.Of(
+          new TransferResult.CoreInput(
               new Input.SnapshotStored(
                   from.from(), from.term(), from.replication(), chunk.id(), offset)));
       isAll = offset == chunk.size();
@@ -178,9 +177,9 @@ final class SnapshotTransfer {
       SnapshotMeta whole = into.complete(chunk.id(), pace);
       if (whole != null) {
         raftStage.accept(
-            new Mailbox.Of(
+            new TransferResult.CoreInput(
                 new Input.SnapshotReceived(from.from(), from.term(), from.replication(), whole)));
-        apply.snapshotCame();
+        onReceived.run();
       }
     } finally {
       takes.set(false);

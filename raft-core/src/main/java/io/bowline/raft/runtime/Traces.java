@@ -17,11 +17,11 @@ public final class Traces {
   private final NodeId self;
   private final NodeWorld world;
 
-  Traces(NodeSetup setup) {
-    this.tracer = setup.tracer();
-    this.group = setup.group();
-    this.self = setup.core().self();
-    this.world = setup.world();
+  Traces(@Nullable Tracer tracer, GroupId group, NodeId self, NodeWorld world) {
+    this.tracer = tracer;
+    this.group = group;
+    this.self = self;
+    this.world = world;
   }
 
   /** On the thread of a caller in this process: it may be traced, until that outcome. */

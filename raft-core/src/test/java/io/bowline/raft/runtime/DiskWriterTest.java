@@ -34,7 +34,13 @@ class DiskWriterTest {
 
   private DiskWriter writer() {
     return new DiskWriter(
-        storage(), environment(), executor::add, IDLE, NodeMetrics.NONE, new Recorder());
+        storage(),
+        environment(),
+        executor::add,
+        IDLE,
+        RecordedMetrics.reportingTo(new RecordedMetrics()),
+        new Recorder(),
+        (reason, cause) -> heard.add("crashed " + cause));
   }
 
   @AfterEach
@@ -103,11 +109,6 @@ class DiskWriterTest {
 
     @Override
     public void room(boolean available) {}
-
-    @Override
-    public void logCrashed(Throwable cause) {
-      heard.add("crashed " + cause);
-    }
   }
 
   private void runAll() {

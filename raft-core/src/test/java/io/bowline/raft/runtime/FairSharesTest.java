@@ -28,7 +28,8 @@ class FairSharesTest {
   private final ReplyBuffer flooder = connection();
   private final ReplyBuffer asker = connection();
   private Admission admission = new Admission(AdmissionTest.CONFIG, now::get);
-  private Mailbox mailbox = new Mailbox(AdmissionTest.CONFIG, admission, () -> 0);
+  private Mailbox mailbox =
+      new Mailbox(AdmissionTest.CONFIG, admission, () -> 0, () -> {}, () -> {});
 
   private void node(int mailboxItems, int proposals, long bytes, int reads) {
     RuntimeConfig config =
@@ -48,7 +49,7 @@ class FairSharesTest {
             SnapshotCompression.NONE,
             0);
     admission = new Admission(config, now::get);
-    mailbox = new Mailbox(config, admission, () -> 0);
+    mailbox = new Mailbox(config, admission, () -> 0, () -> {}, () -> {});
   }
 
   private static ReplyBuffer connection() {

@@ -12,7 +12,6 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.storage.directory.Entries;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +24,7 @@ class MailboxTest {
   private final TailCache tail = new TailCache(0);
   private final Admission admission = new Admission(AdmissionTest.CONFIG, () -> 0);
   private final Mailbox mailbox =
-      new Mailbox(AdmissionTest.CONFIG, admission, tail::undurableBytes);
+      new Mailbox(AdmissionTest.CONFIG, admission, tail::undurableBytes, () -> {}, () -> {});
 
   private static Mailbox.Received entries(EntryBatch batch) {
     return new Mailbox.Received(
@@ -60,7 +59,9 @@ class MailboxTest {
   @Test
   void theBoundItselfHasRoom() {
     RuntimeConfig config = AdmissionTest.config(2);
-    Mailbox small = new Mailbox(config, new Admission(config, () -> 0), tail::undurableBytes);
+    Mailbox small =
+        new Mailbox(
+            config, new Admission(config, () -> 0), tail::undurableBytes, () -> {}, () -> {});
 
     for (int i = 0; i < 2; i++) {
       assertThat(small.offer(new Mailbox.Proposals(List.of(new Ignored()), 0))).isNull();
@@ -88,7 +89,9 @@ class MailboxTest {
   @Test
   void aBatchThatIsLargerThanTheBoundIsTakenAlone() {
     RuntimeConfig config = AdmissionTest.config(2);
-    Mailbox small = new Mailbox(config, new Admission(config, () -> 0), tail::undurableBytes);
+    Mailbox small =
+        new Mailbox(
+            config, new Admission(config, () -> 0), tail::undurableBytes, () -> {}, () -> {});
     List<Ignored> three = List.of(new Ignored(), new Ignored(), new Ignored());
 
     assertThat(small.offer(new Mailbox.Proposals(three, 0))).isNull();
@@ -110,34 +113,19 @@ class MailboxTest {
 
   @Test
   void whatIsDroppedIsToldOnce() {
-    List<Long> told = new ArrayList<>();
-    NodeMetrics metrics =
-        new NodeMetrics() {
-          @Override
-          public void set(String name, long value) {}
-
-          @Override
-          public void set(String name, NodeId peer, long value) {}
-
-          @Override
-          public void add(String name, long delta) {
-            assertThat(name).isEqualTo("bowline.messages.dropped.total");
-            told.add(delta);
-          }
-
-          @Override
-          public void time(String name, long nanos) {}
-        };
+    RecordedMetrics sink = new RecordedMetrics();
+    NodeMetrics metrics = RecordedMetrics.reportingTo(sink);
     tail.append(TailCacheTest.batch(1, 240, 1));
     admission.measure(metrics);
-    assertThat(told).isEmpty();
+    assertThat(sink.calls).isZero();
 
     for (int again = 0; again < 2; again++) {
       assertThat(mailbox.offer(entries(TailCacheTest.batch(241, 240, 1)))).isFalse();
     }
     admission.measure(metrics);
     admission.measure(metrics);
-    assertThat(told).containsExactly(2L);
+    assertThat(sink.values).containsEntry("bowline.messages.dropped.total", 2L);
+    assertThat(sink.calls).isOne();
   }
 
   @Test

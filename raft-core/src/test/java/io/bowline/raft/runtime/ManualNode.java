@@ -112,7 +112,7 @@ final class ManualNode {
             own,
             machine,
             new Events(),
-            metrics,
+            new NodeMetrics(metrics, own.foreign()),
             null,
             null,
             false,

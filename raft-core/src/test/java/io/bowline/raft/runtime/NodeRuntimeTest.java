@@ -277,7 +277,7 @@ class NodeRuntimeTest {
   @Test
   void aProposalOfTheLastTurnIsRefusedAndCountedOnce() {
     node.offer(1);
-    node.runtime.loop().task(() -> node.runtime.halt("a test", null));
+    node.runtime.mailbox().execute(() -> node.runtime.halt("a test", null));
     world.run();
 
     assertThat(node.outcomes).singleElement().isInstanceOf(Refusal.Closed.class);
@@ -303,15 +303,13 @@ class NodeRuntimeTest {
   @Test
   void aReadThatComesBeforeTheCoreIsRefusedAndHoldsNothing() throws StorageException {
     ManualNode fresh = new ManualNode(new ManualEnvironment());
-    SharedParts shared = new SharedParts(fresh.setup);
-    NodeLoop loop = new NodeStages(fresh.runtime, fresh.setup, shared).loop;
 
-    assertThat(shared.mailbox.offer(new Mailbox.Queries(List.of(fresh.query())))).isNull();
-    loop.wake();
+    assertThat(fresh.runtime.mailbox().offer(new Mailbox.Queries(List.of(fresh.query())))).isNull();
+    fresh.runtime.loop().wake();
     fresh.world.run();
 
     assertThat(fresh.outcomes).containsExactly(new Refusal.NotLeader());
-    assertThat(shared.admission.pendingReads()).isZero();
+    assertThat(fresh.runtime.admission().pendingReads()).isZero();
   }
 
   @Test

@@ -55,19 +55,20 @@ class NodeWorldTest {
     Object sink =
         Proxy.newProxyInstance(
             NodeMetrics.class.getClassLoader(),
-            new Class<?>[] {NodeMetrics.class},
+            new Class<?>[] {NodeMetrics.Sink.class},
             (self, method, arguments) -> {
               Thread.currentThread().interrupt();
               throw new OutOfMemoryError(method.getName());
             });
-    NodeMetrics guarded = new GuardedMetrics((NodeMetrics) sink, world.foreign());
+    NodeMetrics guarded = new NodeMetrics((NodeMetrics.Sink) sink, world.foreign());
 
     for (Runnable call :
         List.<Runnable>of(
-            () -> guarded.set("a", 1),
-            () -> guarded.set("a", Fixture.NODE, 1),
-            () -> guarded.add("a", 1),
-            () -> guarded.time("a", 1),
+            () -> guarded.setTerm(1),
+            () -> guarded.setPeerProgress(Fixture.NODE, 1, 1, 1, 1),
+            () -> guarded.countElections(1),
+            () -> guarded.countRefusals("closed", 1),
+            () -> guarded.recordFsync(1),
             guarded::close)) {
       call.run();
       assertThat(Thread.interrupted()).isFalse();
@@ -75,6 +76,6 @@ class NodeWorldTest {
 
     assertThat(fatal)
         .extracting(Throwable::getMessage)
-        .containsExactly("set", "set", "add", "time", "close");
+        .containsExactly("set", "set", "set", "set", "set", "add", "add", "time", "close");
   }
 }

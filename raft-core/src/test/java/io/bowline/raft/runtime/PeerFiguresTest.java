@@ -23,21 +23,22 @@ class PeerFiguresTest {
   private final List<String> told = new ArrayList<>();
   private final PeerFigures figures =
       new PeerFigures(
-          new NodeMetrics() {
-            @Override
-            public void set(String name, long value) {}
+          RecordedMetrics.reportingTo(
+              new NodeMetrics.Sink() {
+                @Override
+                public void set(String name, long value) {}
 
-            @Override
-            public void set(String name, NodeId peer, long value) {
-              told.add(name + " of " + peer + " = " + value);
-            }
+                @Override
+                public void set(String name, NodeId peer, long value) {
+                  told.add(name + " of " + peer + " = " + value);
+                }
 
-            @Override
-            public void add(String name, long delta) {}
+                @Override
+                public void add(String name, long delta) {}
 
-            @Override
-            public void time(String name, long nanos) {}
-          },
+                @Override
+                public void time(String name, long nanos) {}
+              }),
           index -> (10 - index) * 40);
 
   private static CoreStatus core(List<CoreStatus.Replication> peers) {

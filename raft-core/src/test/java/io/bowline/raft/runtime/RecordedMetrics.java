@@ -1,14 +1,20 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.directory.Fixture;
 import java.util.Map;
 import java.util.TreeMap;
 
 /** Keeps the last value of each gauge and timer, and the sum of each counter. */
-final class RecordedMetrics implements NodeMetrics {
+final class RecordedMetrics implements NodeMetrics.Sink {
   final Map<String, Long> values = new TreeMap<>();
   int calls;
   int closes;
+
+  /** Metrics that report to the sink, for testing a component without a node. */
+  static NodeMetrics reportingTo(NodeMetrics.Sink sink) {
+    return new NodeMetrics(sink, new Foreign(new ManualEnvironment(), Fixture.GROUP, Fixture.NODE));
+  }
 
   @Override
   public void set(String name, long value) {

@@ -28,7 +28,7 @@ class SnapshotPartsTest {
   /** One node's transfers, and what they hand to its raft stage. */
   private static final class End {
     final ManualEnvironment world = new ManualEnvironment();
-    final List<Mailbox.Item> items = new ArrayList<>();
+    final List<TransferResult> items = new ArrayList<>();
     final SnapshotFiles files;
     final SnapshotBoard board;
     final SnapshotTransfer transfer;
@@ -36,19 +36,18 @@ class SnapshotPartsTest {
 
     End() throws StorageException {
       ManualNode node = new ManualNode(world);
-      SharedParts shared = new SharedParts(node.setup);
-      ApplyPipeline apply = new NodeStages(node.runtime, node.setup, shared).apply;
       files = Objects.requireNonNull(node.setup.storage().snapshots());
-      board = shared.snapshots;
+      board = node.runtime.snapshots();
       transfer =
           new SnapshotTransfer(
               Fixture.NODE,
               files,
               node.setup.world(),
               ManualNode.CONFIG,
-              shared.snapshotPace,
+              new SnapshotThrottle(node.setup.world(), ManualNode.SNAPSHOT_BYTES_A_SECOND),
               board,
-              apply,
+              () -> {},
+              () -> {},
               items::add);
       openAtRest = world.disk.open();
     }
@@ -72,14 +71,15 @@ class SnapshotPartsTest {
   private Message.SnapshotChunk part(long index, long offset) {
     leader.transfer.send(ask(index, offset));
     leader.world.pass(100 * MILLI);
-    return Objects.requireNonNull(((Mailbox.SnapshotPart) leader.items.remove(0)).chunk());
+    return Objects.requireNonNull(((TransferResult.ChunkRead) leader.items.remove(0)).chunk());
   }
 
   /** Where the next part begins. */
   private long carry(long index, long offset) {
     follower.transfer.store(FROM, part(index, offset));
     follower.world.run();
-    return ((Input.SnapshotStored) ((Mailbox.Of) follower.items.remove(0)).input()).offset();
+    return ((Input.SnapshotStored) ((TransferResult.CoreInput) follower.items.remove(0)).input())
+        .offset();
   }
 
   @Test
@@ -97,7 +97,8 @@ class SnapshotPartsTest {
 
     assertThat(follower.items)
         .containsExactly(
-            new Mailbox.Of(new Input.SnapshotReceived(Fixture.SELF, 3, 1, Snapshots.meta(5))));
+            new TransferResult.CoreInput(
+                new Input.SnapshotReceived(Fixture.SELF, 3, 1, Snapshots.meta(5))));
     assertThat(follower.board.underWay()).isEmpty();
     assertThat(follower.openSnapshots()).isZero();
   }
@@ -173,7 +174,7 @@ class SnapshotPartsTest {
     List.of(leader, follower).forEach(end -> end.world.refusing.add(Stage.BACKGROUND));
     leader.transfer.send(ask(5, 0));
     follower.transfer.store(FROM, first);
-    assertThat(leader.items.remove(0)).isEqualTo(new Mailbox.SnapshotPart(ask(5, 0), null));
+    assertThat(leader.items.remove(0)).isEqualTo(new TransferResult.ChunkRead(ask(5, 0), null));
 
     List.of(leader, follower).forEach(end -> end.world.refusing.clear());
 
@@ -188,7 +189,7 @@ class SnapshotPartsTest {
     leader.transfer.send(ask(5, 4096));
     leader.world.run();
 
-    assertThat(leader.items).containsExactly(new Mailbox.SnapshotPart(ask(5, 4096), null));
+    assertThat(leader.items).containsExactly(new TransferResult.ChunkRead(ask(5, 4096), null));
     assertThat(leader.files.kept()).isEmpty();
     assertThat(leader.openSnapshots()).isZero();
   }

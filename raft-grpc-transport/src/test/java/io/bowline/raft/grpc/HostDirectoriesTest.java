@@ -219,7 +219,7 @@ class HostDirectoriesTest {
   void aDirectoryThatHangsHoldsUpNoOther() throws ClassNotFoundException {
     CompletableFuture<String> released = new CompletableFuture<>();
     beforeBadForce = released::join;
-    try (Warnings warnings = new Warnings(Class.forName("io.bowline.raft.runtime.NodeReports"))) {
+    try (Warnings warnings = new Warnings(Class.forName("io.bowline.raft.runtime.NodeObserver"))) {
       RaftHost first = hosts.get(0);
       // n1 cannot write the ballot of the next term, and so answers no heartbeat
       BAD.stream()

@@ -32,8 +32,11 @@ class MetricsPageTest {
   @Test
   void eachFigureOfTheRuntimeHasADescription() throws IOException {
     try (Stream<Path> sources =
-        Files.list(Path.of("..", "raft-core/src/main/java/io/bowline/raft/runtime"))) {
-      assertThat(sources.flatMap(file -> found("\"(bowline\\.[a-z.]+)\"", file)))
+        Files.walk(Path.of("..", "raft-core/src/main/java/io/bowline/raft/runtime"))) {
+      assertThat(
+              sources
+                  .filter(Files::isRegularFile)
+                  .flatMap(file -> found("\"(bowline\\.[a-z.]+)\"", file)))
           .hasSameElementsAs(Descriptions.BY_NAME.keySet());
     }
   }

@@ -62,19 +62,19 @@ class LeakChecksTest {
 
   @Test
   void aListThatGrowsWithTheCallsIsFound() throws ReflectiveOperationException {
-    Collection<Object> ended = collection("runtime", "loop", "calls", "reads", "confirmed");
+    Collection<Object> ended = collection("runtime", "reads", "confirmed");
     IntStream.range(0, 24 + 2 * 8).forEach(read -> ended.add(List.of()));
     assertThat(leak()).isNull();
 
     ended.add(List.of());
 
-    assertThat(leak()).contains("PendingReads.confirmed has 41 elements, and 40 have a reason");
+    assertThat(leak()).contains("ReadTracker.confirmed has 41 elements, and 40 have a reason");
     assertSeen("LEAK", () -> rest.check(ALL));
   }
 
   @Test
   void bytesThatAreNotGivenBackAreFound() throws ReflectiveOperationException {
-    ((AtomicLong) inside("runtime", "shared", "mailbox", "messageBytes")).addAndGet(1);
+    ((AtomicLong) inside("runtime", "mailbox", "messageBytes")).addAndGet(1);
 
     assertThat(leak()).contains("Mailbox.messageBytes has 1 that wait");
   }

@@ -158,8 +158,8 @@ final class LevelTwo {
   private static List<SeededBug.Edit> knowsTheLevels() {
     String file = "runtime/EffectRunner";
     return List.of(
-        edit(file, "final class EffectRunner {", "final class EffectRunner { final Levels levels;"),
-        edit(file, "this.outbox = outbox;", "this.outbox = outbox; this.levels = shared.levels;"));
+        edit(file, "final class EffectRunner {", "final class EffectRunner { Levels levels;"),
+        edit("runtime/NodeRuntime", "this.loop =", "runner.levels = levels; this.loop ="));
   }
 
   private static SeededBug.Edit edit(String file, String find, String put) {

@@ -10,10 +10,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads that have ended are let go, also when no other read comes behind them. */
-class PendingReadsTest {
-  private final PendingReads reads = new PendingReads();
+class ReadTrackerTest {
   private final Outcomes outcomes = new Outcomes(new Admission(ManualNode.CONFIG, () -> 0));
   private final List<Refusal> told = new ArrayList<>();
+  private final ReadTracker reads =
+      new ReadTracker(
+          outcomes,
+          () -> 1,
+          new Alarm(new ManualEnvironment(), Runnable::run, () -> {}),
+          RecordedMetrics.reportingTo(new RecordedMetrics()),
+          ready -> {},
+          () -> 0);
 
   private Query until(long deadline) {
     return new Query(ReadMode.linearizable(), 0, deadline, null) {
@@ -31,20 +38,18 @@ class PendingReadsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void eachEndsAtItsDeadlineAndIsNotLookedAtAgain(boolean confirmed) {
-    CountedList<Query> queries = new CountedList<>(List.of(until(20), until(10)));
-    reads.add(1, queries);
+  void expiredReadsAreRefusedAndReleased(boolean confirmed) {
+    reads.add(List.of(until(20), until(10)));
+    reads.submit(0, input -> {});
+    assertThat(reads.trackedBatches()).isOne();
     if (confirmed) {
-      reads.confirm(1);
+      reads.onConfirmed(1, 1);
     }
 
-    assertThat(reads.expire(9, 0, outcomes)).isEqualTo(10);
-    assertThat(reads.expire(11, 0, outcomes)).isEqualTo(20);
-    assertThat(reads.expire(21, 0, outcomes)).isEqualTo(Alarm.NEVER);
-    queries.looks = 0;
-    reads.expire(30, 0, outcomes);
-
-    assertThat(queries.looks).isZero();
+    assertThat(reads.expire(9)).isEqualTo(10);
+    assertThat(reads.expire(11)).isEqualTo(20);
+    assertThat(reads.expire(21)).isEqualTo(Alarm.NEVER);
+    assertThat(reads.trackedBatches()).isZero();
     outcomes.deliver(Runnable::run);
     assertThat(told)
         .hasSize(2)

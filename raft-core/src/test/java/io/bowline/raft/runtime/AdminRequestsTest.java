@@ -13,7 +13,6 @@ import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
-import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.NodeEnvironment.Stage;
 import io.bowline.raft.storage.directory.Fixture;
@@ -25,28 +24,28 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** An operator's wish reaches the core, and its end and its progress reach the operator, once. */
-class MemberDeskTest {
+class AdminRequestsTest {
   private static final Peer NEW = Fixture.OTHER;
   private static final MemberChange ADD = new MemberChange.AddVoter(NEW.id(), "n2:1");
 
   private final ManualEnvironment world = new ManualEnvironment();
   private final ManualNode node = ManualNode.leading(world);
-  private final MemberDesk desk = node.runtime.members();
+  private final AdminRequests requests = node.runtime.adminRequests();
   private final List<MembershipOutcome> heard = new ArrayList<>();
 
   private final List<CatchUp> progress = new ArrayList<>();
 
-  MemberDeskTest() throws StorageException {}
+  AdminRequestsTest() throws StorageException {}
 
-  private void wish(MemberDesk at, MemberChange change) {
-    at.fulfil(
-        new MemberDesk.Request(
+  private void wish(AdminRequests at, MemberChange change) {
+    at.changeMembers(
+        new AdminRequests.MembershipRequest(
             List.of(change), OptionalLong.empty(), false, SECOND, 1 << 20, progress::add),
         heard::add);
   }
 
   private void meet() {
-    node.runtime.loop().post(new Input.Met(NEW.id(), new Directory(NEW.incarnation(), 1, 1)));
+    node.runtime.mailbox().post(new Input.Met(NEW.id(), new Directory(NEW.incarnation(), 1, 1)));
   }
 
   private void isRefused(Reason reason) {
@@ -59,9 +58,9 @@ class MemberDeskTest {
   @Test
   void aWishWithoutAnIndexGoesByTheMembershipInForce() {
     meet();
-    wish(desk, new MemberChange.AddLearner(NEW.id(), "n2:1"));
+    wish(requests, new MemberChange.AddLearner(NEW.id(), "n2:1"));
     world.run();
-    wish(desk, new MemberChange.Move(NEW.id(), "n2:2"));
+    wish(requests, new MemberChange.Move(NEW.id(), "n2:2"));
     world.run();
 
     assertThat(heard).hasSize(2).endsWith(new Done(3, node.runtime.membership()));
@@ -71,7 +70,7 @@ class MemberDeskTest {
   @Test
   void aLearnerThatNeverAnswersIsToldOfUntilTheDeadline() {
     meet();
-    wish(desk, ADD);
+    wish(requests, ADD);
     world.pass(SECOND - 1);
     assertThat(heard).isEmpty();
 
@@ -83,11 +82,11 @@ class MemberDeskTest {
 
   @Test
   void aNodeIsDialledUntilItsWishIsCancelled() {
-    wish(desk, ADD);
+    wish(requests, ADD);
     world.run();
     assertThat(node.dialled).containsOnlyKeys(NEW.id());
 
-    desk.cancel();
+    requests.cancelChange();
     world.run();
 
     isRefused(Reason.CANCELLED);
@@ -97,17 +96,17 @@ class MemberDeskTest {
   @Test
   void theEndOfTheNodeEndsEachWish() {
     world.immediate.add(Stage.CALLBACK);
-    wish(desk, ADD);
+    wish(requests, ADD);
     world.run();
 
-    wish(desk, ADD); // not begun yet
+    wish(requests, ADD); // not begun yet
     CompletableFuture<?> unused = node.runtime.close(0);
     world.run();
 
     assertThat(world.timers()).isZero();
     assertThat(heard.remove(0)).isInstanceOf(MembershipOutcome.Unknown.class);
     isRefused(Reason.NOT_SERVED);
-    wish(desk, ADD);
+    wish(requests, ADD);
     isRefused(Reason.NOT_SERVED);
   }
 
@@ -115,7 +114,7 @@ class MemberDeskTest {
   void aNodeThatIsNotFoundedRefuses() throws StorageException {
     ManualNode fresh = new ManualNode(new ManualEnvironment());
 
-    wish(fresh.runtime.members(), ADD);
+    wish(fresh.runtime.adminRequests(), ADD);
     fresh.world.run();
 
     isRefused(Reason.NOT_SERVED);
@@ -124,12 +123,12 @@ class MemberDeskTest {
   @Test
   void aNodeThatIsToldOfItsRemovalSaysSoOnceServesNobodyAndStopsAsking() {
     meet();
-    wish(desk, new MemberChange.AddLearner(NEW.id(), "n2:1"));
+    wish(requests, new MemberChange.AddLearner(NEW.id(), "n2:1"));
     world.run();
     node.told.clear();
 
-    node.runtime.removed(7);
-    node.runtime.removed(7);
+    node.runtime.lifecycle().onRemoved(7);
+    node.runtime.lifecycle().onRemoved(7);
     world.run();
     node.propose(1);
     assertThat(node.dialled).as("its last words may be on their way").isNotEmpty();
@@ -140,16 +139,5 @@ class MemberDeskTest {
     assertThat(node.outcomes).singleElement().asString().contains("NotServed", "index 7");
     assertThat(node.runtime.removedAt()).hasValue(7);
     assertThat(node.dialled).isEmpty();
-  }
-
-  @Test
-  void ofTooManyComplaintsTheOldestIsForgotten() {
-    Complaints complaints = new Complaints();
-    for (int i = 0; i <= Complaints.MOST; i++) {
-      assertThat(complaints.isNews(NodeId.of("x" + i), "a copy")).isTrue();
-    }
-
-    assertThat(complaints.of(NodeId.of("x0"))).isNull();
-    assertThat(complaints.isNews(NodeId.of("x1"), "a copy")).isFalse();
   }
 }

@@ -1,0 +1,280 @@
+package io.bowline.raft.runtime;
+
+import io.bowline.raft.core.CoreConfig;
+import io.bowline.raft.core.Input;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.model.Refusal;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a node accepts requests and when it stops.
+ *
+ * <pre>
+ * OPEN -> CLOSE_REQUESTED -> TRANSFERRING -> STOPPING
+ * </pre>
+ *
+ * <p>Only a leader with other voters passes through the two middle states: it transfers leadership
+ * and then follows its successor until its pending proposals have completed, for at most 1.25
+ * election timeouts (protocol 28). Any other close, and a halt in any state, goes straight to
+ * {@code STOPPING}. The node is closed once the log is closed, the state machine has returned from
+ * its last call and the metrics sink is closed.
+ *
+ * <p>Independently of these states, a node rejects requests before bootstrap completes and after it
+ * has been removed from the group.
+ *
+ * <p>State transitions are atomic and may happen on any thread. The Raft stage owns the timers.
+ */
+final class NodeLifecycle {
+  private enum State {
+    OPEN,
+    /** A leader is closing, and the Raft stage has not seen the request yet. */
+    CLOSE_REQUESTED,
+    /** The closing node is transferring leadership, or draining its requests afterwards. */
+    TRANSFERRING,
+    /** The stages are stopping or have stopped. This state is final. */
+    STOPPING
+  }
+
+  /** Why and when the node stopped. {@code haltReason} is null for a normal close. */
+  record StopReason(@Nullable String haltReason, @Nullable Throwable cause, long atNanos) {
+    /** The explanation given to callers whose requests may still take effect. */
+    String unknownOutcome() {
+      return haltReason == null
+          ? "the node was closed before it was seen committed or overwritten"
+          : "the node halted: " + haltReason;
+    }
+  }
+
+  private final GroupId group;
+  private final NodeId self;
+  private final long electionTimeoutNanos;
+  private final NodeEnvironment environment;
+  private final Mailbox mailbox;
+  private final ProposalTracker proposals;
+  private final PeerAddresses peers;
+  private final ClientNews clients;
+  private final HealthWatch health;
+  private final NodeObserver observer;
+  private final Consumer<StopReason> stopStages;
+  private final Alarm closeTimer;
+  private final Alarm disconnectTimer;
+  private final CompletableFuture<@Nullable Void> logClosed = new CompletableFuture<>();
+  private final CompletableFuture<@Nullable Void> applyStopped = new CompletableFuture<>();
+  private final CompletableFuture<@Nullable Void> closed;
+  private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
+
+  /** Set once, before the state becomes {@code STOPPING}. */
+  private final AtomicReference<@Nullable StopReason> stopReason = new AtomicReference<>();
+
+  /** Null until bootstrap completes. Cached because it is a hash and every request reads it. */
+  private volatile @Nullable FoundingId bootstrapId;
+
+  /**
+   * Index of the entry that removed this replica, or 0. Not durable: peers repeat it on restart.
+   */
+  private volatile long removedAt;
+
+  /** {@code stopStages} is called once, on the thread that stops the node. */
+  NodeLifecycle(
+      GroupId group,
+      CoreConfig config,
+      NodeEnvironment environment,
+      Mailbox mailbox,
+      ProposalTracker proposals,
+      PeerAddresses peers,
+      ClientNews clients,
+      HealthWatch health,
+      NodeObserver observer,
+      NodeMetrics metrics,
+      Consumer<StopReason> stopStages) {
+    this.group = group;
+    this.environment = environment;
+    this.mailbox = mailbox;
+    this.proposals = proposals;
+    this.peers = peers;
+    this.clients = clients;
+    this.health = health;
+    this.observer = observer;
+    this.stopStages = stopStages;
+    this.self = config.self();
+    this.electionTimeoutNanos = config.electionTimeoutNanos();
+    this.closeTimer = new Alarm(environment, mailbox::execute, this::closeNow);
+    this.disconnectTimer = new Alarm(environment, mailbox::execute, peers::dialNobody);
+    this.closed = CompletableFuture.allOf(logClosed, applyStopped).thenRun(metrics::close);
+  }
+
+  void onBootstrapped(FoundingId id) {
+    bootstrapId = id;
+  }
+
+  @Nullable FoundingId bootstrapId() {
+    return bootstrapId;
+  }
+
+  /** The refusal for every request if the node has stopped or was removed, otherwise null. */
+  @Nullable Refusal refusal() {
+    StopReason stop = stopReason.get();
+    if (stop != null) {
+      String node = "node " + self + " of group " + group;
+      long seconds = TimeUnit.NANOSECONDS.toSeconds(environment.nanoTime() - stop.atNanos());
+      return new Refusal.Closed(
+          stop.haltReason() == null
+              ? node + " is closed"
+              : node + " halted " + seconds + " s ago: " + stop.haltReason());
+    }
+    long index = removedAt;
+    return index == 0
+        ? null
+        : new Refusal.NotServed("this node was removed from the group at index " + index);
+  }
+
+  // ---- removal
+
+  /**
+   * Retires the node because the membership entry at {@code index} removed it (identity 17). It
+   * stops serving and dialling, but still answers handshakes, so that an operator who tries to add
+   * it again learns why that fails.
+   */
+  void onRemoved(long index) {
+    mailbox.execute(() -> retire(index));
+  }
+
+  private void retire(long index) {
+    if (removedAt == 0 && !isStopping()) {
+      removedAt = index;
+      mailbox.post(new Input.Removed());
+      observer.onRemoved(index);
+      health.removed();
+      // Keep the connections briefly, because a removed leader's last messages may be in flight.
+      disconnectTimer.by(environment.nanoTime() + electionTimeoutNanos);
+    }
+  }
+
+  OptionalLong removedAt() {
+    long index = removedAt;
+    return index == 0 ? OptionalLong.empty() : OptionalLong.of(index);
+  }
+
+  // ---- graceful close
+
+  /** Stops the node within {@code transferNanos}. A second call can only shorten the wait. */
+  CompletableFuture<@Nullable Void> close(long transferNanos) {
+    if (transferNanos > 0 && (isClosingGracefully() || leadsOtherVoters())) {
+      state.compareAndSet(State.OPEN, State.CLOSE_REQUESTED);
+      long limit = Math.min(transferNanos, electionTimeoutNanos + electionTimeoutNanos / 4);
+      mailbox.put(new Mailbox.Close(environment.nanoTime() + limit));
+    } else {
+      closeNow();
+    }
+    return closed.copy();
+  }
+
+  private boolean leadsOtherVoters() {
+    return isLeader()
+        && peers.membership().members().stream()
+            .anyMatch(member -> member.role().votes() && !member.id().equals(self));
+  }
+
+  private boolean isLeader() {
+    return observer.view().role() == NodeRole.LEADER;
+  }
+
+  boolean isClosingGracefully() {
+    State current = state.get();
+    return current == State.CLOSE_REQUESTED || current == State.TRANSFERRING;
+  }
+
+  /** Raft stage. Arms the close deadline and returns whether a transfer must now be started. */
+  boolean beginGracefulClose(long deadlineNanos) {
+    closeTimer.by(deadlineNanos);
+    boolean first = state.compareAndSet(State.CLOSE_REQUESTED, State.TRANSFERRING);
+    if (first) {
+      health.end(); // so that load balancers send no new clients
+    }
+    return first;
+  }
+
+  /** Raft stage, after each iteration. Stops a closing node once waiting no longer helps. */
+  void checkGracefulClose(long now) {
+    if (state.get() != State.TRANSFERRING || proposals.isDeferring()) {
+      return;
+    }
+    if (isLeader() || observer.view().leader() == null) {
+      closeNow(); // the transfer failed, so there is no successor to wait for
+    } else if (proposals.hasPending()) {
+      closeTimer.by(now + electionTimeoutNanos / 4);
+    } else if (clients.hasAudience()) {
+      // A redirected client goes straight to the new leader. A client that only sees its connection
+      // drop has to back off and search.
+      closeTimer.by(now + electionTimeoutNanos / 10);
+    } else {
+      closeNow();
+    }
+  }
+
+  // ---- stopping
+
+  /** Stops the node immediately. It sends no further acknowledgement or vote. */
+  void halt(String reason, @Nullable Throwable cause) {
+    stop(new StopReason(reason, cause, environment.nanoTime()));
+  }
+
+  private void closeNow() {
+    stop(new StopReason(null, null, environment.nanoTime()));
+  }
+
+  private void stop(StopReason reason) {
+    if (stopReason.compareAndSet(null, reason)) {
+      state.set(State.STOPPING);
+      stopStages.accept(reason);
+    }
+  }
+
+  boolean isStopping() {
+    return stopReason.get() != null;
+  }
+
+  @Nullable String haltReason() {
+    StopReason stop = stopReason.get();
+    return stop == null ? null : stop.haltReason();
+  }
+
+  /** Raft stage, when the node stops. */
+  void cancelTimers() {
+    closeTimer.cancel();
+    disconnectTimer.cancel();
+  }
+
+  void onLogClosed() {
+    logClosed.complete(null);
+  }
+
+  void onApplyStopped() {
+    applyStopped.complete(null);
+  }
+
+  CompletableFuture<@Nullable Void> logClosed() {
+    return logClosed;
+  }
+
+  /** Describes what the close is waiting for, or returns null if the node is closed. */
+  @Nullable String closeBlocker(boolean writeInProgress) {
+    if (!logClosed.isDone()) {
+      return writeInProgress
+          ? "a write to its log has not come back, so its directory stays locked"
+          : "its log is not closed yet";
+    }
+    if (!applyStopped.isDone()) {
+      return "its state machine has not come back from its last call";
+    }
+    return closed.isDone() ? null : "its metrics sink has not come back from its close";
+  }
+}

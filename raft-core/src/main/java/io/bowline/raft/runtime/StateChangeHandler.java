@@ -1,0 +1,84 @@
+package io.bowline.raft.runtime;
+
+import io.bowline.raft.core.Effect;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Membership;
+import java.util.Objects;
+
+/**
+ * Handles the effects that announce a change of role, membership or health, or the result of an
+ * admin request. {@link EffectRunner} handles the effects on the write and read paths.
+ *
+ * <p>Runs on the Raft stage and has no state of its own.
+ */
+final class StateChangeHandler {
+  private final Incarnation incarnation;
+  private final PeerAddresses peers;
+  private final HandshakeStage handshake;
+  private final ClientNews clients;
+  private final AdminRequests adminRequests;
+  private final HealthWatch health;
+  private final NodeLifecycle lifecycle;
+  private final NodeObserver observer;
+
+  StateChangeHandler(
+      Incarnation incarnation,
+      PeerAddresses peers,
+      HandshakeStage handshake,
+      ClientNews clients,
+      AdminRequests adminRequests,
+      HealthWatch health,
+      NodeLifecycle lifecycle,
+      NodeObserver observer) {
+    this.incarnation = incarnation;
+    this.peers = peers;
+    this.handshake = handshake;
+    this.clients = clients;
+    this.adminRequests = adminRequests;
+    this.health = health;
+    this.lifecycle = lifecycle;
+    this.observer = observer;
+  }
+
+  void handle(Effect effect) {
+    if (effect instanceof Effect.RoleChanged change) {
+      observer.onRoleChanged(change, peers.of(change.leader()));
+      health.leader(change.leader() != null);
+    } else if (effect instanceof Effect.MembershipChanged change) {
+      peers.tell(change.membership());
+      observer.onMembershipChanged(change.index(), change.membership());
+      handshake.onMembershipChanged();
+      observer.setLeaderAddress(peers.of(observer.view().leader()));
+    } else if (effect instanceof Effect.MembershipCommitted committed) {
+      onMembershipCommitted(committed.index(), committed.membership());
+    } else if (effect instanceof Effect.LookFor prospective) {
+      peers.lookFor(prospective.nodes());
+    } else if (effect instanceof Effect.CatchingUp catchUp) {
+      adminRequests.reportProgress(catchUp.ticket(), catchUp.progress());
+    } else if (effect instanceof Effect.MembersAnswered result) {
+      adminRequests.completeChange(result.ticket(), result.outcome());
+    } else if (effect instanceof Effect.Transferred result) {
+      adminRequests.completeTransfer(result.ticket(), result.outcome());
+    } else if (effect instanceof Effect.HandsOver transfer) {
+      if (transfer.why() != null) {
+        observer.onTransferStarted(transfer.why());
+      }
+    } else if (effect instanceof Effect.Reset reset) {
+      observer.resetStreams(reset);
+    } else if (effect instanceof Effect.Unhealthy unhealthy) {
+      if (unhealthy.reason() != null) {
+        observer.onContradiction(unhealthy.reason());
+      }
+      health.contradicted(unhealthy.reason() != null);
+    } else {
+      throw new AssertionError("unhandled effect " + effect);
+    }
+  }
+
+  /** Publishes the newest committed membership. Also called by the thread that creates the core. */
+  void onMembershipCommitted(long index, Membership membership) {
+    handshake.onMembershipCommitted(membership);
+    clients.committed(Objects.requireNonNull(lifecycle.bootstrapId()), index, membership);
+    membership.removedAt(incarnation).ifPresent(lifecycle::onRemoved);
+  }
+}
