@@ -100,11 +100,6 @@ public final class SimulatedFile {
     return size;
   }
 
-  /** Whether a power cut now could change what is read. */
-  boolean isBehind() {
-    return !behind.isEmpty() || size != diskSize;
-  }
-
   /** What stands there is no longer what was written: on the disk and in the cache. */
   public void damage(long from, byte[] bytes, boolean flips) {
     for (int i = 0; i < bytes.length; i++) {

@@ -101,11 +101,6 @@ final class SimulatedLink implements GroupLink {
     return own;
   }
 
-  /** Whether the host was told of it: it is told of its end, too. */
-  boolean isOpened() {
-    return opened;
-  }
-
   void opened() {
     opened = true;
   }
