@@ -5,8 +5,10 @@ import io.bowline.raft.testkit.linearizability.LinearizabilityChecker;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.linearizability.Operation;
 import io.bowline.raft.testkit.linearizability.TextForm;
+import io.bowline.raft.testkit.linearizability.Verdict;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,13 +24,30 @@ public final class ClientHistory {
 
   /** Fails the run if no order explains it, and keeps the history then. */
   public static <S, C, R> void check(Service<C, R> service, Model<S, Request<C>, R> model) {
-    Simulation simulation = service.simulation();
+    check(service.simulation(), new LinearizabilityChecker<>(model), operations(service));
+  }
+
+  static <I, O> void check(
+      Simulation simulation,
+      LinearizabilityChecker<?, I, O> checker,
+      List<Operation<I, O>> history) {
+    Verdict<I, O> verdict = checker.check(history);
+    if (verdict instanceof Verdict.Linearizable) {
+      return;
+    }
+    if (verdict instanceof Verdict.GaveUp) {
+      throw simulation.failure(
+          SimulationFailure.HISTORY_UNDECIDED,
+          "no violation was found, but the linearizability search "
+              + verdict
+              + ". Shorten the history with @SimTest(operations = ...) or"
+              + " RunPlan.withMaxOperations, or partition it with Model.key");
+    }
     String name = String.format(Locale.ROOT, "%X.history", simulation.seed());
     Path file = Path.of(System.getProperty("bowline.histories", "target/sim"), name);
-    HistoryText<Request<C>, R> text =
-        new HistoryText<>(TextForm.forReaders(), TextForm.forReaders());
+    HistoryText<I, O> text = new HistoryText<>(TextForm.forReaders(), TextForm.forReaders());
     try {
-      long unused = new LinearizabilityChecker<>(model).require(operations(service), text, file);
+      long unused = checker.require(history, text, file);
     } catch (AssertionError bad) {
       throw simulation.failure("HISTORY_LINEARIZABLE", String.valueOf(bad.getMessage()));
     }
@@ -53,6 +72,9 @@ public final class ClientHistory {
     @Nullable R reply = (R) call.reply();
     long returned = reply == null ? Operation.NEVER : call.answered();
     long hint = call.isQuery() ? 2 * call.index() + 1 : 2 * service.ghost().indexOf(call.serial());
+    if (call.isQuery() && reply == null) {
+      hint = 0; // An unanswered query has no position in the log.
+    }
     return new Operation<>(
         call.slot(), call.request(), reply, call.asked(), returned, Math.max(0, hint));
   }

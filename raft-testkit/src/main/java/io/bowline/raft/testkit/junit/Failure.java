@@ -7,6 +7,7 @@ import io.bowline.raft.testkit.campaign.Drawing;
 import io.bowline.raft.testkit.campaign.Repetition;
 import io.bowline.raft.testkit.campaign.Shrinker;
 import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
@@ -45,6 +46,9 @@ final class Failure {
       RunPlan plan, Application<?, ?> application, String check, long step, Throwable seen) {
     String what =
         check.equals(UNCAUGHT) ? UNCAUGHT + ": " + seen : String.valueOf(seen.getMessage());
+    if (check.equals(SimulationFailure.HISTORY_UNDECIDED)) {
+      return new Told(what + "\n" + replay(plan.seed()), seen); // There is no violation to shrink.
+    }
     CampaignFailure found = new CampaignFailure(plan, check, step, what);
     if (!Repetition.holds(found, application)) {
       return new Told(Repetition.DOES_NOT_REPEAT + "\nthis time " + what, seen);

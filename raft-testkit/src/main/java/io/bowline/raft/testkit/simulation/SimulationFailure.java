@@ -4,6 +4,9 @@ import java.util.Locale;
 
 /** A check has seen what must not be: which one, at which step, and how to see it again. */
 public final class SimulationFailure extends AssertionError {
+  /** The {@link #check()} of a run whose history could be shown neither correct nor incorrect. */
+  public static final String HISTORY_UNDECIDED = "HISTORY_UNDECIDED";
+
   private static final long serialVersionUID = 1L;
 
   private final long seed;
@@ -14,8 +17,8 @@ public final class SimulationFailure extends AssertionError {
     super(
         String.format(
             Locale.ROOT,
-            "%s broken at step %d, t=%.3fs, seed 0x%X: %s",
-            check,
+            "%s at step %d, t=%.3fs, seed 0x%X: %s",
+            check.equals(HISTORY_UNDECIDED) ? check : check + " broken",
             step,
             time / 1e9,
             seed,

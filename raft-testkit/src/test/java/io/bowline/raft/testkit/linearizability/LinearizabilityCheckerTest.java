@@ -52,11 +52,42 @@ class LinearizabilityCheckerTest {
       lost(1, Call.of("write", "w" + i));
     }
     history.add(new Operation<>(0, Call.of("read"), "v40", 2, 3, 41));
+    done(4, 5, "v40", Call.of("read")); // Has no hint, so the search must run.
 
     Verdict<Call, String> verdict = verdict(Models.register(""));
 
     assertThat(verdict).isInstanceOf(Verdict.Linearizable.class);
     assertThat(verdict.steps()).isLessThan(100);
+  }
+
+  @Test
+  void correctHintsDecideALongHistoryWithoutSearchBudget() {
+    for (int i = 1; i <= 5_000; i++) {
+      Call write = Call.of("write", "v" + i % 7);
+      lost(4L * i, write);
+      history.add(new Operation<>(0, write, null, 4L * i + 1, Operation.NEVER, 2L * i));
+      history.add(
+          new Operation<>(1, Call.of("read"), "v" + i % 7, 4L * i + 2, 4L * i + 3, 2L * i + 1));
+    }
+
+    assertThat(new LinearizabilityChecker<>(Models.register(""), new Budget(1, 1)).check(history))
+        .isInstanceOf(Verdict.Linearizable.class);
+  }
+
+  @Test
+  void hintsThatContradictRealTimeDoNotHideAStaleRead() {
+    history.add(new Operation<>(0, Call.of("write", "a"), "ok", 1, 2, 2));
+    history.add(new Operation<>(1, Call.of("read"), "", 3, 4, 1));
+
+    assertBad(Models.register(""));
+  }
+
+  @Test
+  void hintsDoNotHideAWrongReply() {
+    history.add(new Operation<>(0, Call.of("write", "a"), "ok", 1, 2, 1));
+    history.add(new Operation<>(1, Call.of("read"), "b", 3, 4, 2));
+
+    assertBad(Models.register(""));
   }
 
   @Test
