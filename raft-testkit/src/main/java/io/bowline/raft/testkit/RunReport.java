@@ -40,6 +40,11 @@ public record RunReport(
     marks = Collections.unmodifiableSortedMap(new TreeMap<>(marks));
   }
 
+  /** Returns how often the run exercised the service's snapshots and durable state. */
+  public StateCalls stateCalls() {
+    return StateCalls.of(marks);
+  }
+
   /** Whether every check held. */
   public boolean passed() {
     return failure == null;

@@ -6,11 +6,13 @@ import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Request;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,7 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   private ToLongFunction<? super M> hash = any -> 0;
   private Consumer<? super RunEnd<C, R>> atEnd = any -> {};
   private @Nullable Model<?, Request<C>, R> model;
+  private @Nullable UnaryOperator<M> recovery;
 
   private ServiceUnderTest(Supplier<? extends M> machine, Codec<C> commands, Codec<R> replies) {
     this.machine = machine;
@@ -46,7 +49,8 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   /**
    * A service that nobody asks anything yet.
    *
-   * @param machine makes a new and empty one, for each start of each node
+   * @param machine creates an empty state machine that shares nothing with the others; called when
+   *     a node starts without durable state, and for snapshot checks
    */
   public static <C, R, M extends StateMachine<C, R>> ServiceUnderTest<C, R, M> of(
       Supplier<? extends M> machine, Codec<C> commands, Codec<R> replies) {
@@ -93,6 +97,18 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   /** A hash of the whole state, by which replicas are compared after each command. */
   public ServiceUnderTest<C, R, M> hashedBy(ToLongFunction<? super M> stateHash) {
     hash = stateHash;
+    return this;
+  }
+
+  /**
+   * Defines what survives a restart of a {@link io.bowline.raft.DurableState}. Without this call, a
+   * restarted node reuses its state machine object, which cannot reveal a misplaced commit.
+   *
+   * @param reopen takes the machine of a process that died, possibly during {@code apply}, and
+   *     returns a machine that holds only the committed transactions
+   */
+  public ServiceUnderTest<C, R, M> recoveredBy(UnaryOperator<M> reopen) {
+    recovery = Objects.requireNonNull(reopen, "reopen");
     return this;
   }
 
@@ -157,7 +173,10 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
 
   @Override
   public Replica<C, R> replica() {
-    return Replica.of(machine.get(), hash, invariant);
+    M empty = machine.get();
+    return recovery == null
+        ? Replica.of(empty, hash, invariant)
+        : Replica.of(empty, hash, invariant, recovery);
   }
 
   @Override

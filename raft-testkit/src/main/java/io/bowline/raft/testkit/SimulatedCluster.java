@@ -7,8 +7,10 @@ import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.testkit.checks.NamedMembers;
 import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.SnapshotRoundTrip;
 import io.bowline.raft.testkit.checks.Wish;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
@@ -24,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +100,7 @@ public final class SimulatedCluster {
   /**
    * Starts all nodes, each with a state machine of its own, and a client.
    *
-   * @param machine makes a new and empty one, for each start of each node
+   * @param machine as in {@link ServiceUnderTest#of}
    * @return the service, to be asked
    */
   public <C, R> SimulatedService<C, R> serve(
@@ -226,9 +229,10 @@ public final class SimulatedCluster {
 
   /**
    * Lets time pass until all calls have ended, and all nodes that the leader reaches follow it,
-   * have applied the same and hold it on their disks.
+   * have applied the same and hold it on their disks. Then tests the service's snapshots, if it has
+   * any, with the requests made so far.
    *
-   * @throws AssertionError if that takes too long
+   * @throws AssertionError if that takes too long, or a snapshot does not restore the state
    */
   public void settle() {
     leader();
@@ -238,6 +242,33 @@ public final class SimulatedCluster {
         node.requireWhole();
       }
     }
+    SnapshotRoundTrip.check(cluster().service());
+  }
+
+  /**
+   * Asks a node to take a snapshot, and lets time pass until it answers. After a {@link #restart},
+   * the node restores that snapshot unless it has durable state.
+   *
+   * @throws IllegalStateException if the node is not running
+   */
+  public SnapshotOutcome snapshot(NodeId node) {
+    RaftNode<?, ?> target = cluster().node(cluster().slot(node)).node();
+    if (target == null) {
+      throw new IllegalStateException(
+          "cannot take a snapshot: " + node + " is not running. Restart it first");
+    }
+    CompletableFuture<SnapshotOutcome> outcome = new CompletableFuture<>();
+    simulation.run(
+        () -> {
+          var unused = target.snapshot().thenAccept(outcome::complete);
+        });
+    await("take a snapshot", outcome::isDone);
+    return outcome.join();
+  }
+
+  /** Returns how often the service's snapshots and durable state have been exercised so far. */
+  public StateCalls stateCalls() {
+    return StateCalls.of(simulation.marks().seen());
   }
 
   Cluster cluster() {

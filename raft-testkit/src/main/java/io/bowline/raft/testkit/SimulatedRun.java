@@ -8,6 +8,7 @@ import io.bowline.raft.testkit.checks.History;
 import io.bowline.raft.testkit.checks.Majorities;
 import io.bowline.raft.testkit.checks.ProtocolChecks;
 import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.SnapshotRoundTrip;
 import io.bowline.raft.testkit.cluster.AtRest;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
@@ -177,6 +178,7 @@ public final class SimulatedRun {
 
     if (served instanceof Application<?, ?> application) {
       checkEnd(application);
+      SnapshotRoundTrip.check(cluster.service());
     }
     if (simulation.random("black box").nextInt(ONE_IN) == 0) {
       cluster.service().checkHistory();

@@ -1,9 +1,12 @@
 package io.bowline.raft.testkit.checks;
 
+import io.bowline.raft.DurableState;
+import io.bowline.raft.Snapshottable;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.ClientCall;
+import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.SerialCodec;
@@ -13,7 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** An application in one run: what all nodes and clients share of it, and what is known of it. */
@@ -25,6 +30,9 @@ public final class Service<C, R> {
   private final GhostLog<C, R> ghost;
   private final History<C, R> history;
   private final Map<Integer, Replica<C, R>> replicas = new TreeMap<>();
+
+  /** Slots whose durable state holds the effects of an incomplete batch. */
+  private final Set<Integer> inBatch = new TreeSet<>();
 
   private @Nullable ReadChecks reads;
 
@@ -62,11 +70,49 @@ public final class Service<C, R> {
     return history;
   }
 
-  /** What runs on a node, from one start to the next. */
+  /**
+   * Returns the replica for a starting node: its durable state if any survives, else an empty one.
+   */
   public Replica<C, R> replica(int slot) {
-    Replica<C, R> fresh = application.replica();
-    replicas.put(slot, fresh);
-    return fresh;
+    Replica<C, R> previous = replicas.get(slot);
+    boolean interrupted = inBatch.remove(slot);
+    Replica<C, R> next = null;
+    if (previous instanceof DurableState) {
+      next = previous.recoverAfterCrash();
+      // Only the service can roll back part of a batch. Otherwise the node must rebuild the state.
+      if (next == null && !interrupted) {
+        next = previous;
+      }
+    }
+    if (next == null) {
+      next = application.replica();
+    }
+    replicas.put(slot, next);
+    return next;
+  }
+
+  /** Records that the durable state in that slot has started to apply a batch. */
+  public void batchStarted(int slot) {
+    inBatch.add(slot);
+  }
+
+  /** Records that the batch was applied completely. */
+  public void batchFinished(int slot) {
+    inBatch.remove(slot);
+  }
+
+  /** Discards a node's durable state, as an operator must when its log is replaced or damaged. */
+  public void discardState(int slot) {
+    replicas.remove(slot);
+  }
+
+  boolean hasSnapshots() {
+    return replicas.values().stream().anyMatch(Snapshottable.class::isInstance);
+  }
+
+  /** Counts a call to a user's service; the built-in ledger may run in the same simulation. */
+  public void count(StateCallMark call) {
+    simulation.marks().hitIf(!(application instanceof Ledger), call);
   }
 
   /** All calls of clients, as they know them. */

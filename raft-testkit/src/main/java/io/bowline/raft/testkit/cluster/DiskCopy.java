@@ -78,6 +78,7 @@ public record DiskCopy(SimulatedDisk disk, TermRuns log, Ballot vote) {
   private void put(Cluster cluster, int slot) {
     SimulatedNode machine = cluster.node(slot);
     machine.disk().replaceWith(disk);
+    cluster.service().discardState(slot);
     machine.checks().durable().replaced(log, vote);
   }
 }

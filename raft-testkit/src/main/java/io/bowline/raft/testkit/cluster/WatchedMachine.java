@@ -1,14 +1,17 @@
 package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.DurableState;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.testkit.checks.GhostLog;
 import io.bowline.raft.testkit.checks.Service;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.ProcessDied;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A replica on one node in one life; the ghost outside is told of each command and its reply. */
@@ -33,10 +36,16 @@ class WatchedMachine<C, R> implements StateMachine<C, R> {
     this.replica = replica;
   }
 
-  /** A new one for that node; it has snapshots if the service's machine has. */
+  /** Wraps the replica of a starting node, keeping its optional interfaces. */
   static <C, R> WatchedMachine<C, R> of(
       Cluster cluster, Service<C, R> service, int slot, ForeignCode foreign) {
+    if (cluster.protocol().isSpoilt(slot)) {
+      service.discardState(slot); // A damaged log may end before the state does.
+    }
     Replica<C, R> replica = service.replica(slot);
+    if (replica instanceof DurableState state) {
+      return new WatchedDurableState<>(cluster, service, slot, replica, state, foreign);
+    }
     return replica instanceof Snapshottable state
         ? new WatchedSnapshots<>(cluster, service, slot, replica, state, foreign)
         : new WatchedMachine<>(cluster, service, slot, replica, foreign);
@@ -68,6 +77,11 @@ class WatchedMachine<C, R> implements StateMachine<C, R> {
     R answer = replica.query(query);
     checkInvariant();
     return answer;
+  }
+
+  /** Returns the records that the replica must store for the given changes of the library. */
+  List<StateRecord> recordsToStore(List<StateRecord> changes) {
+    return changes;
   }
 
   private void checkInvariant() {
@@ -108,6 +122,16 @@ class WatchedMachine<C, R> implements StateMachine<C, R> {
     @Override
     public long timeNanos() {
       return batch.timeNanos();
+    }
+
+    @Override
+    public int applicationLevel() {
+      return batch.applicationLevel();
+    }
+
+    @Override
+    public List<StateRecord> records() {
+      return recordsToStore(batch.records());
     }
 
     @Override

@@ -4,7 +4,9 @@ import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.testkit.checks.Service;
 import io.bowline.raft.testkit.checks.SnapshotMark;
+import io.bowline.raft.testkit.checks.StateCallMark;
 import io.bowline.raft.testkit.service.ForeignCode;
+import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.Marks;
@@ -17,7 +19,7 @@ import java.io.OutputStream;
 /**
  * A replica with snapshots; each begins with the index that it stands for, and the state's hash.
  */
-final class WatchedSnapshots<C, R> extends WatchedMachine<C, R> implements Snapshottable {
+class WatchedSnapshots<C, R> extends WatchedMachine<C, R> implements Snapshottable {
   private final Service<C, R> service;
   private final int slot;
   private final Replica<C, R> replica;
@@ -44,6 +46,7 @@ final class WatchedSnapshots<C, R> extends WatchedMachine<C, R> implements Snaps
   @Override
   public StateSnapshot snapshot() throws Exception {
     foreign.called(Seam.SNAPSHOT);
+    service.count(StateCallMark.SERVICE_SNAPSHOT);
     return new Written(state.snapshot(), lastIndex(), replica.stateHash());
   }
 
@@ -55,11 +58,15 @@ final class WatchedSnapshots<C, R> extends WatchedMachine<C, R> implements Snaps
       DataInputStream in = new DataInputStream(from);
       long index = in.readLong();
       long hash = in.readLong();
+      service.count(StateCallMark.SERVICE_RESTORE);
       state.restore(in);
       marks.hit(SnapshotMark.STATE_RESTORED);
       marks.hitIf(lastIndex() > 0, SnapshotMark.STATE_REPLACED);
       restored(index);
-      service.ghost().restored(slot, index, replica.stateHash());
+      // The reference hash is taken in reply(), and a user's machine may change state after that.
+      if (service.application() instanceof Ledger) {
+        service.ghost().restored(slot, index, replica.stateHash());
+      }
       if (replica.stateHash() != hash) {
         throw service
             .simulation()

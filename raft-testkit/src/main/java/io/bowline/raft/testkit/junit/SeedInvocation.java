@@ -62,6 +62,9 @@ final class SeedInvocation
 
   @Override
   public void afterTestExecution(ExtensionContext context) {
+    cluster
+        .stateCalls()
+        .forEach(calls -> context.publishReportEntry("bowline.stateCalls", calls.toString()));
     boolean threw = context.getExecutionException().isPresent();
     failed.compareAndSet(false, threw || !cluster.isUsed());
     if (!threw && !cluster.isUsed()) {

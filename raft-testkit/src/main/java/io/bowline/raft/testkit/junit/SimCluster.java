@@ -4,8 +4,11 @@ import io.bowline.raft.testkit.Application;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.SimulatedRun;
+import io.bowline.raft.testkit.StateCalls;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * A simulated cluster of one seed, for a method with {@link SimTest}. It runs when it is told to,
@@ -14,6 +17,7 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 public final class SimCluster {
   private final RunPlan plan;
   private final Failure failure;
+  private final List<StateCalls> stateCalls = new ArrayList<>();
   private boolean used;
 
   SimCluster(RunPlan plan, Failure failure) {
@@ -47,12 +51,18 @@ public final class SimCluster {
     } catch (RuntimeException | AssertionError thrown) {
       throw failure.of(changed, application, Failure.UNCAUGHT, 0, thrown);
     }
+    stateCalls.add(report.stateCalls());
     SimulationFailure seen = report.failure();
     if (seen != null) { // what was drawn, pinned: the same run
       RunPlan drawn = changed.withNodes(report.nodes()).withClients(report.clients());
       throw failure.of(drawn, application, seen.check(), seen.step(), seen);
     }
     return report;
+  }
+
+  /** Returns one element for each completed run. */
+  List<StateCalls> stateCalls() {
+    return stateCalls;
   }
 
   /** Whether anything was run: a test that runs nothing shows nothing. */

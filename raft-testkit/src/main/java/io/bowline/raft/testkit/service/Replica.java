@@ -1,9 +1,11 @@
 package io.bowline.raft.testkit.service;
 
-import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.DurableState;
 import io.bowline.raft.StateMachine;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A state machine on one simulated node, from one start of its process to the next: the machine
@@ -31,7 +33,21 @@ public interface Replica<C, R> extends StateMachine<C, R> {
   default void checkInvariant() {}
 
   /**
-   * A replica made of a state machine.
+   * Simulates a restart of a {@link io.bowline.raft.DurableState}: returns a replica that holds
+   * only the transactions that this one committed. The process may have died during {@code apply}
+   * or {@code restore}.
+   *
+   * @return the recovered replica, which must also be a {@code DurableState}. With {@code null},
+   *     the default, the node reuses this object as if every batch had been committed, or starts
+   *     with an empty replica if a batch was interrupted
+   */
+  default @Nullable Replica<C, R> recoverAfterCrash() {
+    return null;
+  }
+
+  /**
+   * Wraps a state machine. The replica implements {@link io.bowline.raft.Snapshottable} or {@link
+   * io.bowline.raft.DurableState} if the machine does.
    *
    * @param machine what ships
    * @param hash as {@link #stateHash()}
@@ -39,26 +55,29 @@ public interface Replica<C, R> extends StateMachine<C, R> {
    */
   static <C, R, M extends StateMachine<C, R>> Replica<C, R> of(
       M machine, ToLongFunction<? super M> hash, Consumer<? super M> invariant) {
-    return new Replica<>() {
-      @Override
-      public void apply(CommittedBatch<C, R> batch) throws Exception {
-        machine.apply(batch);
-      }
+    return MachineReplica.wrap(machine, hash, invariant, null);
+  }
 
-      @Override
-      public R query(C query) throws Exception {
-        return machine.query(query);
-      }
-
-      @Override
-      public long stateHash() {
-        return hash.applyAsLong(machine);
-      }
-
-      @Override
-      public void checkInvariant() {
-        invariant.accept(machine);
-      }
-    };
+  /**
+   * Wraps a state machine whose state survives a restart.
+   *
+   * @param machine the state machine under test
+   * @param hash as {@link #stateHash()}
+   * @param invariant as {@link #checkInvariant()}
+   * @param recovery as {@link #recoverAfterCrash()}
+   * @throws IllegalArgumentException if the machine is not a {@link DurableState}
+   */
+  static <C, R, M extends StateMachine<C, R>> Replica<C, R> of(
+      M machine,
+      ToLongFunction<? super M> hash,
+      Consumer<? super M> invariant,
+      UnaryOperator<M> recovery) {
+    if (!(machine instanceof DurableState)) {
+      throw new IllegalArgumentException(
+          "a recovery function is set, but "
+              + machine.getClass().getName()
+              + " is not a DurableState. Implement that interface or remove the function");
+    }
+    return MachineReplica.wrap(machine, hash, invariant, recovery);
   }
 }

@@ -1,0 +1,24 @@
+package io.bowline.raft.testkit.checks;
+
+import io.bowline.raft.testkit.simulation.FaultArea;
+import io.bowline.raft.testkit.simulation.Mark;
+import java.util.List;
+
+/** Counts calls to the persistence methods of a user's service. Campaigns require none of them. */
+public enum StateCallMark implements Mark {
+  /** A node called {@code snapshot()}. */
+  SERVICE_SNAPSHOT,
+  /** A node called {@code restore()}. */
+  SERVICE_RESTORE,
+  /** A node called {@code store()}. */
+  SERVICE_STORE,
+  /** A node restarted with durable state. */
+  SERVICE_RECOVERY,
+  /** A {@link SnapshotRoundTrip} passed. */
+  SERVICE_ROUND_TRIP;
+
+  @Override
+  public List<FaultArea> needs() {
+    return List.of();
+  }
+}
