@@ -68,6 +68,7 @@ public final class WindowChecks implements SimulatedNetwork.Observer {
         && newest != null
         && newest[1] > 0
         && append.prev().index() == newest[0]) {
+      simulation.marks().hit(ReplicationMark.WINDOW_DOUBTED);
       return; // it asks whether the window has arrived, which stays on its way
     }
     boolean again = newest != null && append.prev().index() < newest[0];

@@ -1,12 +1,13 @@
 package io.bowline.raft.testkit.cluster;
 
+import io.bowline.raft.testkit.checks.MessageRateChecks;
 import io.bowline.raft.testkit.checks.NodeBounds;
 import io.bowline.raft.testkit.checks.ProtocolChecks;
 import io.bowline.raft.testkit.checks.QuorumContact;
 import io.bowline.raft.testkit.checks.ReadChecks;
+import io.bowline.raft.testkit.checks.RetransmitBudget;
 import io.bowline.raft.testkit.checks.SentBuffers;
 import io.bowline.raft.testkit.checks.WindowChecks;
-import io.bowline.raft.testkit.checks.WireCosts;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Simulation;
 
@@ -24,7 +25,8 @@ final class WireObservers {
     network.observe(cluster.wire());
     network.observe(protocol);
     network.observe(new WindowChecks(simulation, bounds));
-    network.observe(new WireCosts(simulation, bounds));
+    network.observe(new RetransmitBudget(simulation, bounds));
+    network.observe(new MessageRateChecks(simulation, bounds));
     network.observe(contact);
     ReadChecks reads = new ReadChecks(simulation, protocol, contact, bounds.length);
     network.observe(reads);

@@ -1,0 +1,89 @@
+package io.bowline.raft.testkit.checks;
+
+import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.network.SimulatedNetwork;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.Arrays;
+
+/** Checks that every reply has a request, and that timers or replies pace a leader's heartbeats. */
+public final class MessageRateChecks implements SimulatedNetwork.Observer {
+  /** No simulated clock runs faster than this multiple of virtual time. */
+  static final double MAX_CLOCK_RATE = 1.06;
+
+  private static final long NEVER = Long.MIN_VALUE / 2;
+
+  private final Simulation simulation;
+  private final NodeBounds[] settings;
+
+  // The matrices are indexed by sender, then receiver.
+  private final long[][] repliesOwed;
+  private final long[][] lastHeartbeatAt;
+
+  /** Heartbeats sent before they were due, since the leader last received a heartbeat reply. */
+  private final int[][] earlyHeartbeats;
+
+  private final long[] heartbeatTerm;
+
+  public MessageRateChecks(Simulation simulation, NodeBounds[] settings) {
+    this.simulation = simulation;
+    this.settings = settings;
+    int nodes = settings.length;
+    this.repliesOwed = new long[nodes][nodes];
+    this.lastHeartbeatAt = new long[nodes][nodes];
+    this.earlyHeartbeats = new int[nodes][nodes];
+    this.heartbeatTerm = new long[nodes];
+  }
+
+  private static boolean isRequest(Message message) {
+    return message instanceof Message.AppendEntries
+        || message instanceof Message.Heartbeat
+        || message instanceof Message.SnapshotChunk
+        || message instanceof Message.Release
+        || message instanceof Message.ReadIndex
+        || message instanceof Message.PreVote
+        || message instanceof Message.RequestVote;
+  }
+
+  @Override
+  public void sent(int from, int to, Message message) {
+    boolean unsolicited =
+        isRequest(message)
+            || message instanceof Message.StateLostReply
+            || message instanceof Message.TimeoutNow;
+    if (message instanceof Message.Heartbeat) {
+      checkHeartbeat(from, to, message.term());
+    } else if (!unsolicited && --repliesOwed[from][to] < 0) {
+      throw simulation.failure(
+          "ANSWERED_ONCE",
+          Names.id(from) + " sent " + Names.id(to) + " a reply without a request: " + message);
+    }
+  }
+
+  @Override
+  public void received(int from, int to, boolean fromTheDead, Message message) {
+    if (isRequest(message)) {
+      // The last chunk of a snapshot is answered on arrival and again after installation.
+      repliesOwed[to][from] += message instanceof Message.SnapshotChunk ? 2 : 1;
+    } else if (message instanceof Message.HeartbeatReply) {
+      Arrays.fill(earlyHeartbeats[to], 0);
+    }
+  }
+
+  /** A read may trigger one early round. The next early round must wait for a reply. */
+  private void checkHeartbeat(int from, int to, long term) {
+    if (term != heartbeatTerm[from]) {
+      heartbeatTerm[from] = term;
+      Arrays.fill(lastHeartbeatAt[from], NEVER);
+      Arrays.fill(earlyHeartbeats[from], 0);
+    }
+    long interval = (long) (settings[from].heartbeatNanos() / MAX_CLOCK_RATE);
+    if (simulation.now() - lastHeartbeatAt[from][to] < interval
+        && ++earlyHeartbeats[from][to] > 1) {
+      throw simulation.failure(
+          "HEARTBEAT_DUE",
+          Names.id(from) + " sent " + Names.id(to) + " two early heartbeats without any reply");
+    }
+    lastHeartbeatAt[from][to] = simulation.now();
+  }
+}

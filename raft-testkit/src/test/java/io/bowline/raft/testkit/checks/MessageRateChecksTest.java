@@ -1,0 +1,57 @@
+package io.bowline.raft.testkit.checks;
+
+import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+
+import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.cluster.NodeSettings;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class MessageRateChecksTest {
+  private static final NodeBounds BOUNDS = NodeSettings.calm().bounds();
+  private static final Duration HEARTBEAT = Duration.ofNanos(BOUNDS.heartbeatNanos());
+
+  private final Simulation simulation = new Simulation(1);
+  private final MessageRateChecks checks =
+      new MessageRateChecks(simulation, new NodeBounds[] {BOUNDS, BOUNDS});
+
+  private void sendHeartbeat(long round) {
+    sendHeartbeat(5, round);
+  }
+
+  private void sendHeartbeat(long term, long round) {
+    checks.sent(0, 1, new Message.Heartbeat(Names.id(0), term, 1, round, 0, 0));
+  }
+
+  private static Message replyTo(long round) {
+    return new Message.HeartbeatReply(Names.id(1), 5, 1, round);
+  }
+
+  @Test
+  void secondEarlyHeartbeatNeedsAReplyOrANewTerm() {
+    sendHeartbeat(1);
+    sendHeartbeat(2); // a read came
+
+    assertSeen("HEARTBEAT_DUE", () -> sendHeartbeat(3));
+    checks.received(1, 0, false, replyTo(2));
+    sendHeartbeat(3);
+    simulation.run(HEARTBEAT);
+    sendHeartbeat(4);
+    sendHeartbeat(6, 1); // elected again
+    sendHeartbeat(6, 2);
+    assertSeen("HEARTBEAT_DUE", () -> sendHeartbeat(6, 3));
+  }
+
+  @Test
+  void replyWithoutARequestFails() {
+    sendHeartbeat(1);
+    assertSeen("ANSWERED_ONCE", () -> checks.sent(1, 0, replyTo(1))); // it has not arrived
+
+    MessageRateChecks others = new MessageRateChecks(simulation, new NodeBounds[2]);
+    others.received(0, 1, false, new Message.Heartbeat(Names.id(0), 5, 1, 1, 0, 0));
+    others.sent(1, 0, replyTo(1));
+    assertSeen("ANSWERED_ONCE", () -> others.sent(1, 0, replyTo(1)));
+  }
+}
