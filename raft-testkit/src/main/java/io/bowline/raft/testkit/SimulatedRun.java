@@ -19,6 +19,7 @@ import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.cluster.Transfers;
 import io.bowline.raft.testkit.faults.Nemesis;
 import io.bowline.raft.testkit.groups.ManyGroupsRun;
+import io.bowline.raft.testkit.groups.RestoredHostRun;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.simulation.FaultArea;
@@ -154,6 +155,7 @@ public final class SimulatedRun {
     try {
       play();
       if (served instanceof Ledger && plan.hasManyGroups()) {
+        new RestoredHostRun(plan.seed()).run();
         long unused = new ManyGroupsRun(plan.seed(), null).run(simulation.marks());
       }
     } catch (SimulationFailure seen) {
