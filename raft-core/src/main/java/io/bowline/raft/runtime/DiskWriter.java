@@ -104,7 +104,17 @@ final class DiskWriter extends Actor {
     this.listener = listener;
     this.node = node;
     storage.onRoom(this::room);
-    storage.onFailure(cause -> listener.writeFailed(0, cause));
+    storage.onFailure(this::onSharedStorageFailed);
+  }
+
+  /** Any thread. A fence is reported as such, because repairing the disk would not help. */
+  private void onSharedStorageFailed(IOException cause) {
+    String fence = storage.identity().fence();
+    if (fence == null) {
+      listener.writeFailed(0, cause);
+    } else {
+      node.halt(fence, cause);
+    }
   }
 
   /** From any thread: durability D-e, a disk that is full is no failed write; it is asked again. */
