@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class HandshakeTest {
@@ -200,6 +201,7 @@ class HandshakeTest {
    * peer must not part from the group for good, whichever is ready first.
    */
   @Test
+  @Tag("slow")
   void aGroupThatOpensInTheInstantItIsAskedForIsGreeted() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");

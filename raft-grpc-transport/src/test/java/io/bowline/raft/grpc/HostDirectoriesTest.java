@@ -40,12 +40,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three hosts with two host directories each, over gRPC and real disks. */
 @Timeout(120)
+@Tag("slow")
 class HostDirectoriesTest {
   private static final List<GroupId> GOOD = ids("good");
   private static final List<GroupId> BAD = ids("bad");

@@ -47,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Hosts that stay, and groups and clients that come and go: nothing of them is left. */
 @Timeout(300)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: reads /proc")
+@Tag("slow")
 class ManyGroupsTest {
   private static final List<String> OF_A_GROUP =
       List.of(

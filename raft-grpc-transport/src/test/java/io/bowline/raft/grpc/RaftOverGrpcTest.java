@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -147,6 +148,7 @@ class RaftOverGrpcTest {
   }
 
   @Test
+  @Tag("slow")
   void callbacksReturnInMicroseconds() throws Exception {
     try (RaftClient<String, Long> client = client()) {
       List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();

@@ -36,6 +36,7 @@ class RecoveryCrashTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
+  @Tag("slow")
   void aKilledProcessesLogIsRecoveredThroughCrashes(int writeUnit) throws Exception {
     CrashDisk disk = new CrashDisk().inUnitsOf(writeUnit);
     RaftStorage storage = bootstrap(disk);

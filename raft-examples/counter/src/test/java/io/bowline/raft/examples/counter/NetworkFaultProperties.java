@@ -7,11 +7,13 @@ import java.time.Duration;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
 import net.jqwik.api.statistics.StatisticsReport.StatisticsReportMode;
 
 /** Counters between which the network fails. */
+@Tag("slow")
 class NetworkFaultProperties {
   private final FaultArbitraries faults =
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);

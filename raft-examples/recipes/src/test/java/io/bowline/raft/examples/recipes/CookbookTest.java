@@ -7,10 +7,12 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each recipe runs on real nodes and prints what its page shows. */
+@Tag("slow")
 class CookbookTest {
   private static final Path PAGES = Path.of("..", "..", "docs", "cookbook");
 

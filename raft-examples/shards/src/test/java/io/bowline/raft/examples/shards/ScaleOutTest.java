@@ -36,6 +36,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three hosts become five, and slots move, while callers add and read; over gRPC and real disks.
  */
 @Timeout(240)
+@Tag("slow")
 class ScaleOutTest {
   private static final int CALLERS = 6;
   private static final List<String> KEYS =
