@@ -4,10 +4,10 @@ import io.bowline.raft.host.Balancing;
 import io.bowline.raft.host.Errands;
 import io.bowline.raft.host.HostWord;
 import io.bowline.raft.host.Line;
+import io.bowline.raft.host.ReplicaRequestGuard;
 import io.bowline.raft.host.RollCall;
 import io.bowline.raft.host.WordForm;
 import io.bowline.raft.logging.GuardedLog;
-import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.runtime.CacheBudget;
@@ -17,12 +17,8 @@ import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,13 +27,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class Commons implements Line {
   private static final GuardedLog LOG = GuardedLog.of(RaftHost.class);
-  private static final int MOST_PROBLEM = 2_000;
 
   final Errands errands;
+  final ReplicaRequestGuard requestGuard;
   final List<HostDirectory> directories = new CopyOnWriteArrayList<>();
 
   private final RaftHost host;
   private final RollCall rollCall;
+  private final ReplicaRequestHandler requestHandler;
   private final Sharing sharing;
   private final @Nullable Duration quiesceAfter;
   private volatile @Nullable Balancing balancing;
@@ -49,6 +46,10 @@ final class Commons implements Line {
     this.rollCall = new RollCall(host.environment(), this);
     this.sharing = new Sharing(rollCall, new CacheBudget(cacheBytes));
     this.errands = new Errands(host.environment(), this);
+    this.requestGuard =
+        new ReplicaRequestGuard(
+            host.environment()::nanoTime, host.environment().random("request nonces").nextLong());
+    this.requestHandler = new ReplicaRequestHandler(host, directories, requestGuard, this);
   }
 
   /** {@code balancing} is the transport, if leaders are to be balanced. */
@@ -113,55 +114,16 @@ final class Commons implements Line {
       rollCall.asked(from, roll);
     } else if (word instanceof HostWord.RollAnswer answer) {
       rollCall.answered(from, answer);
-    } else if (word instanceof HostWord.Make make) {
-      run(
-          from,
-          make.errand(),
-          make.group(),
-          directory -> directory.make(make.group(), make.initial()));
-    } else if (word instanceof HostWord.Destroy destroy) {
-      run(
-          from,
-          destroy.errand(),
-          destroy.group(),
-          directory -> directory.destroy(destroy.group(), destroy.founding()));
+    } else if (word instanceof HostWord.Request request) {
+      requestHandler.onPlainRequest(from, request);
+    } else if (word instanceof HostWord.Guarded guarded) {
+      requestHandler.onGuardedRequest(from, guarded);
+    } else if (word instanceof HostWord.Challenge challenge) {
+      errands.challenged(from, challenge);
     } else if (word instanceof HostWord.Answer answer) {
       errands.answered(from, answer);
     } else if (word != null && balancer != null) {
       balancer.told(from, word);
-    }
-  }
-
-  /** In the directory that has the group, or else the fewest. One that runs is not begun again. */
-  private void run(
-      NodeId from,
-      long errand,
-      GroupId group,
-      Function<HostDirectory, CompletableFuture<String>> work) {
-    if (!from.equals(host.node()) && !host.nodes.hosts().contains(from)) {
-      return;
-    }
-    Optional<HostDirectory> directory =
-        directories.stream()
-            .min(
-                Comparator.comparing(
-                        (HostDirectory one) -> !one.holds(group) && !one.worksOn(group))
-                    .thenComparingInt(one -> one.groups().size()));
-    if (directory.isEmpty()) {
-      tell(
-          from,
-          new HostWord.Answer(
-              errand, "it has no host directory: open one with RaftHost.directory"));
-    } else if (!directory.get().worksOn(group)) {
-      var unused =
-          work.apply(directory.get())
-              .thenAccept(
-                  problem ->
-                      tell(
-                          from,
-                          new HostWord.Answer(
-                              errand,
-                              problem.substring(0, Math.min(problem.length(), MOST_PROBLEM)))));
     }
   }
 

@@ -21,6 +21,13 @@ import java.util.function.LongFunction;
  * Makes and destroys the members of groups on named hosts: this one, and those with which it shares
  * any group. Each needs a {@link HostDirectory}, whose factory says what the group replicates.
  *
+ * <p>A call is retried until it is answered or times out. A host refuses it as stale if that host
+ * has created or destroyed a replica of the group since the call started, or if it has restarted
+ * and cannot rule that out. The outcome then has a problem for that host; repeat the call if it is
+ * still intended. Calls that start within two seconds of each other may take effect in either
+ * order. The check needs a release that supports it on both hosts. With an older host on either
+ * side, calls still work but a late one is obeyed.
+ *
  * <p>Safe from any thread; no method blocks. Each future completes once and never exceptionally, on
  * the callback executor, with the hosts that have not done it in the time of {@link
  * RaftAdmin#within}.
@@ -61,7 +68,8 @@ public final class GroupAdmin {
 
   /**
    * Closes members and removes all that they have, for good: all of a group, or one that was
-   * removed from it. Nothing asks whether the group still needs them.
+   * removed from it. Nothing asks whether the group still needs them. Each host calls {@link
+   * GroupFactory#destroyed} before it answers.
    *
    * @param group its id
    * @param founding as {@link FoundingStatus#founding} or an outcome has it: a member that is
@@ -75,7 +83,7 @@ public final class GroupAdmin {
   }
 
   private CompletableFuture<GroupsOutcome<NodeId>> ask(
-      Collection<NodeId> hosts, LongFunction<HostWord> word) {
+      Collection<NodeId> hosts, LongFunction<HostWord.Request> word) {
     Map<NodeId, CompletableFuture<String>> all = new TreeMap<>();
     hosts.forEach(other -> all.put(other, host.commons.errands.ask(other, word, withinNanos)));
     return GroupsOutcome.of(all, host.environment().executor(NodeEnvironment.Stage.CALLBACK));

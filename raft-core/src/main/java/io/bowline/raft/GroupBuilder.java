@@ -326,6 +326,9 @@ public final class GroupBuilder<C, R> {
       boolean listensFirst)
       throws RaftException {
     NodeWorld world = world();
+    if (found.isEmpty()) {
+      host.commons.requestGuard.recordChange(group);
+    }
     RaftStorage opened;
     try {
       opened = opening.open(place(world));

@@ -14,4 +14,23 @@ public interface GroupFactory {
    *     or a storage; what is thrown keeps this one group from being opened
    */
   GroupBuilder<?, ?> describe(RaftHost host, GroupId group);
+
+  /**
+   * Deletes the application's own data for a replica that {@link GroupAdmin#destroy} has erased
+   * from this host. Implement it if the state machine is a {@link DurableState}: state that is left
+   * behind prevents a later replica with the same group ID from opening. The default does nothing.
+   *
+   * <p>The replica is closed and erased before the call. The host repeats the call until it has
+   * returned normally, also across crashes, so it must be idempotent and its effect must be durable
+   * when it returns. Until then the host directory does not create another replica of the group.
+   *
+   * <p>Called on a thread of the host, for several groups at once, or after a restart by the thread
+   * that opens the host directory. It may block.
+   *
+   * @param host the host that held the replica
+   * @param group the replica's group
+   * @throws Exception is reported as the problem of the request. The call is repeated when the
+   *     group is next destroyed or created here, or when the host directory is next opened
+   */
+  default void destroyed(RaftHost host, GroupId group) throws Exception {}
 }

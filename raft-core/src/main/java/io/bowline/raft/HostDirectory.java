@@ -1,10 +1,13 @@
 package io.bowline.raft;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.runtime.Foreign;
 import io.bowline.raft.runtime.NodeEnvironment;
 import io.bowline.raft.runtime.NodeEnvironment.Stage;
 import io.bowline.raft.storage.Identity;
@@ -30,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * the callback executor. Its host closes it.
  */
 public final class HostDirectory {
+  private static final GuardedLog LOG = GuardedLog.of(HostDirectory.class);
 
   /** Opens or ends a group; blocks. */
   private interface Work {
@@ -38,15 +42,18 @@ public final class HostDirectory {
 
   private final RaftHost host;
   private final SharedLog log;
+  private final DestroyJournal journal;
   private final GroupFactory factory;
   private final Set<GroupId> workedOn = ConcurrentHashMap.newKeySet();
 
   private final Set<PacedOpening> openings = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
-  private HostDirectory(RaftHost host, SharedLog log, GroupFactory factory) {
+  private HostDirectory(
+      RaftHost host, SharedLog log, DestroyJournal journal, GroupFactory factory) {
     this.host = host;
     this.log = log;
+    this.journal = journal;
     this.factory = factory;
   }
 
@@ -61,11 +68,17 @@ public final class HostDirectory {
             world.executor(Stage.BACKGROUND),
             world.random("directory " + path));
     try {
-      HostDirectory directory =
-          new HostDirectory(
-              host, SharedLog.open(path, host.cluster(), host.node(), options, parts), factory);
-      host.commons.directories.add(directory);
-      return directory;
+      SharedLog log = SharedLog.open(path, host.cluster(), host.node(), options, parts);
+      try {
+        HostDirectory directory =
+            new HostDirectory(host, log, new DestroyJournal(world.disk(), path), factory);
+        directory.finishInterruptedDestroys();
+        host.commons.directories.add(directory);
+        return directory;
+      } catch (StorageException | RuntimeException | Error e) {
+        log.close();
+        throw e;
+      }
     } catch (StorageException e) {
       throw RaftException.of(e);
     }
@@ -132,7 +145,13 @@ public final class HostDirectory {
       Map<GroupId, Membership> initial, IntConsumer progress) {
     Map<GroupId, Work> all = new TreeMap<>();
     initial.forEach(
-        (group, members) -> all.put(group, () -> describe(group).bootstrapOrResume(members)));
+        (group, members) ->
+            all.put(
+                group,
+                () -> {
+                  finishDestroy(group);
+                  describe(group).bootstrapOrResume(members);
+                }));
     return paced(all, progress);
   }
 
@@ -181,6 +200,24 @@ public final class HostDirectory {
     return groups().contains(group);
   }
 
+  /** The incarnation of the group's replica, or null if this directory has none. Does no I/O. */
+  @Nullable Incarnation incarnation(GroupId group) {
+    try {
+      return place(group).owner().incarnation();
+    } catch (StorageException absent) {
+      return null;
+    }
+  }
+
+  /** Whether the application has yet to clean up after a destroyed replica of the group. */
+  boolean awaitsCleanup(GroupId group) {
+    return journal.contains(group);
+  }
+
+  boolean hasEverDestroyed() {
+    return journal.wasEverUsed();
+  }
+
   boolean worksOn(GroupId group) {
     return workedOn.contains(group);
   }
@@ -192,6 +229,7 @@ public final class HostDirectory {
     return run(
         group,
         () -> {
+          finishDestroy(group);
           Identity found = holds(group) ? place(group).owner() : null;
           if (found != null
               && (initial == null
@@ -209,8 +247,14 @@ public final class HostDirectory {
         });
   }
 
-  /** A word that comes late must not meet the group's successor. */
-  CompletableFuture<String> destroy(GroupId group, FoundingId founding) {
+  /**
+   * Closes and erases a replica, unless it has another bootstrap ID, and lets the application clean
+   * up.
+   *
+   * @param incarnation the replica to erase; null only completes an earlier destruction
+   */
+  CompletableFuture<String> destroy(
+      GroupId group, FoundingId founding, @Nullable Incarnation incarnation) {
     workedOn.add(group);
     RaftNode<?, ?> node = host.groups.get(group);
     String other = otherFounding(group, founding);
@@ -226,8 +270,66 @@ public final class HostDirectory {
                   if (other != null) {
                     throw new RaftException(other);
                   }
-                  log.destroy(group);
+                  if (incarnation != null && incarnation.equals(incarnation(group))) {
+                    journal.begin(group, incarnation);
+                    host.commons.requestGuard.recordChange(group);
+                    log.destroy(group);
+                    journal.confirm(group);
+                  }
+                  finishDestroy(group);
                 }));
+  }
+
+  /** Notifies the application if it has yet to clean up after a replica of the group. Blocks. */
+  private void finishDestroy(GroupId group) throws RaftException, StorageException {
+    if (!journal.contains(group)) {
+      return;
+    }
+    // If a replica exists, the application's data belongs to it. Either the destruction never
+    // happened, or the group was created again by hand or by an older release.
+    boolean hasReplica =
+        holds(group)
+            || host.groups.containsKey(group)
+            || host.commons.directories.stream().anyMatch(other -> other.holds(group));
+    if (!hasReplica) {
+      if (journal.isInDoubt(group)) {
+        throw new RaftException(
+            "a log write failed while group '"
+                + group
+                + "' was being destroyed. Restart the host and repeat the request");
+      }
+      notifyDestroyed(group);
+    }
+    journal.remove(group);
+  }
+
+  private void notifyDestroyed(GroupId group) throws RaftException {
+    boolean wasInterrupted = Thread.currentThread().isInterrupted();
+    try {
+      factory.destroyed(host, group);
+    } catch (Exception e) {
+      throw new RaftException(
+          "the replica of group '"
+              + group
+              + "' is erased, but GroupFactory.destroyed threw "
+              + e
+              + ". Fix the cause and repeat the request",
+          e);
+    } finally {
+      Foreign.clean(wasInterrupted);
+    }
+  }
+
+  /** A failed cleanup blocks only its own group, so it does not keep the directory from opening. */
+  private void finishInterruptedDestroys() {
+    for (GroupId group : journal.groups()) {
+      try {
+        finishDestroy(group);
+      } catch (RaftException | StorageException e) {
+        LOG.about(host.node(), group)
+            .warn(e, "cleanup of a destroyed replica failed; destroy the group again to retry");
+      }
+    }
   }
 
   private @Nullable String otherFounding(GroupId group, FoundingId meant) {

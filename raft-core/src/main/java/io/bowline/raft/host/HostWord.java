@@ -2,6 +2,7 @@ package io.bowline.raft.host;
 
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.util.List;
@@ -30,11 +31,42 @@ public sealed interface HostWord {
   /** To all: that move is over. {@code nextTerm} is that of the successor; 0 if none was heard. */
   record Moved(Move move, long nextTerm) implements HostWord {}
 
+  /** A request to create or destroy the receiver's replica of a group. */
+  sealed interface Request extends HostWord {
+    /** The request ID, which the reply repeats. */
+    long errand();
+
+    /** The group of the replica. */
+    GroupId group();
+  }
+
   /** Make a member of that group: a founder by that list, or without one a node that joins. */
-  record Make(long errand, GroupId group, @Nullable Membership initial) implements HostWord {}
+  record Make(long errand, GroupId group, @Nullable Membership initial) implements Request {}
 
   /** Destroy the member of that group, unless it is of another founding. */
-  record Destroy(long errand, GroupId group, FoundingId founding) implements HostWord {}
+  record Destroy(long errand, GroupId group, FoundingId founding) implements Request {}
+
+  /**
+   * A request, together with the evidence by which the receiver decides whether it is stale.
+   *
+   * @param ageNanos for how long the sender has been trying
+   * @param nonce from the latest {@link Challenge}; null asks for a challenge
+   * @param incarnation the replica that the first challenge named, if any
+   */
+  record Guarded(
+      long ageNanos, @Nullable Nonce nonce, @Nullable Incarnation incarnation, Request request)
+      implements HostWord {}
+
+  /**
+   * The reply to a {@link Guarded} request that has no valid nonce.
+   *
+   * @param incarnation the receiver's replica of the group; null if it has none
+   */
+  record Challenge(long errand, Nonce nonce, @Nullable Incarnation incarnation)
+      implements HostWord {}
+
+  /** Proves that a message is recent. Only the host that issued it interprets its components. */
+  record Nonce(long bootId, long issuedNanos) {}
 
   /** The end of an errand; {@code problem} is empty if it is done. */
   record Answer(long errand, String problem) implements HostWord {}

@@ -2,6 +2,7 @@ package io.bowline.raft.host;
 
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
@@ -65,8 +66,31 @@ public final class WordForm {
     } else if (word instanceof HostWord.Answer answer) {
       begin(out, 8, answer.errand());
       out.writeUTF(answer.problem());
+    } else if (word instanceof HostWord.Guarded guarded) {
+      begin(out, 9, guarded.ageNanos());
+      HostWord.Nonce nonce = guarded.nonce();
+      out.writeBoolean(nonce != null);
+      if (nonce != null) {
+        out.writeLong(nonce.bootId());
+        out.writeLong(nonce.issuedNanos());
+      }
+      writeIncarnation(out, guarded.incarnation());
+      write(out, guarded.request());
+    } else if (word instanceof HostWord.Challenge challenge) {
+      begin(
+          out, 10, challenge.errand(), challenge.nonce().bootId(), challenge.nonce().issuedNanos());
+      writeIncarnation(out, challenge.incarnation());
     } else {
       throw new AssertionError("no form for " + word);
+    }
+  }
+
+  private static void writeIncarnation(DataOutputStream out, @Nullable Incarnation incarnation)
+      throws IOException {
+    out.writeBoolean(incarnation != null);
+    if (incarnation != null) {
+      out.writeLong(incarnation.high());
+      out.writeLong(incarnation.low());
     }
   }
 
@@ -107,12 +131,28 @@ public final class WordForm {
   }
 
   private static @Nullable HostWord read(DataInputStream in) throws IOException {
-    return switch (in.readByte()) {
+    int kind = in.readByte();
+    return switch (kind) {
       case 1 -> new HostWord.Roll(in.readLong(), in.readLong(), in.readLong());
       case 2 -> new HostWord.RollAnswer(in.readLong(), in.readLong(), in.readBoolean(), marks(in));
       case 3 -> new HostWord.Leads(in.readBoolean(), groups(in));
       case 4 -> move(in);
       case 5 -> new HostWord.Moved(move(in), in.readLong());
+      case 6, 7 -> request(kind, in);
+      case 8 -> new HostWord.Answer(in.readLong(), in.readUTF());
+      case 9 ->
+          new HostWord.Guarded(
+              in.readLong(),
+              in.readBoolean() ? nonce(in) : null,
+              incarnation(in),
+              request(in.readByte(), in));
+      case 10 -> new HostWord.Challenge(in.readLong(), nonce(in), incarnation(in));
+      default -> null;
+    };
+  }
+
+  private static HostWord.Request request(int kind, DataInputStream in) throws IOException {
+    return switch (kind) {
       case 6 ->
           new HostWord.Make(
               in.readLong(),
@@ -123,9 +163,16 @@ public final class WordForm {
               in.readLong(),
               GroupId.of(in.readUTF()),
               new FoundingId(in.readLong(), in.readLong()));
-      case 8 -> new HostWord.Answer(in.readLong(), in.readUTF());
-      default -> null;
+      default -> throw new IOException("message kind " + kind + " is not a request");
     };
+  }
+
+  private static HostWord.Nonce nonce(DataInputStream in) throws IOException {
+    return new HostWord.Nonce(in.readLong(), in.readLong());
+  }
+
+  private static @Nullable Incarnation incarnation(DataInputStream in) throws IOException {
+    return in.readBoolean() ? new Incarnation(in.readLong(), in.readLong()) : null;
   }
 
   private static List<Long> marks(DataInputStream in) throws IOException {

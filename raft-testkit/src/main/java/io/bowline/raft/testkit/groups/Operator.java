@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Destroys a group and makes another one under its id, or moves a member to another host. One thing
- * at a time, and each step again and again until it is done.
+ * at a time, and each step again and again until it is done. Sometimes a request stalls in the
+ * network and arrives after later steps have superseded it.
  */
 final class Operator {
   private static final long SECOND = 1_000_000_000L;
@@ -43,8 +44,13 @@ final class Operator {
     Group group = choose();
     if (group != null) {
       isBusy = true;
-      group.isGoing = true;
-      destroy(group, List.copyOf(group.slots), () -> make(group));
+      stall(
+          any(group.slots),
+          admin -> admin.create(group.id, group.initial()),
+          () -> {
+            group.isGoing = true;
+            destroy(group, List.copyOf(group.slots), () -> make(group));
+          });
     }
   }
 
@@ -56,9 +62,48 @@ final class Operator {
       int from = any(group.slots);
       int to = any(free).slot;
       isBusy = true;
-      group.slots.add(to);
-      insist(admin -> admin.join(group.id, Names.id(to)), () -> replace(group, from, to));
+      FoundingId founding = Objects.requireNonNull(group.founding);
+      stall(
+          to,
+          admin -> admin.destroy(group.id, founding, List.of(Names.id(to))),
+          () -> join(group, from, to));
     }
+  }
+
+  private void join(Group group, int from, int to) {
+    group.slots.add(to);
+    insist(
+        admin -> admin.join(group.id, Names.id(to)),
+        () -> {
+          world.stalled.release();
+          replace(group, from, to);
+        });
+  }
+
+  /**
+   * Half of the time, starts a request whose messages are lost until the next step is done. The
+   * request would change nothing now, but would undo that step if it were obeyed afterwards.
+   */
+  private void stall(
+      int target,
+      Function<GroupAdmin, CompletableFuture<GroupsOutcome<NodeId>>> request,
+      Runnable then) {
+    Host sender = any(world.hosts);
+    RaftNode<?, ?> node = sender.node(World.EVERYWHERE);
+    if (node == null || sender.slot == target || random.nextBoolean()) {
+      then.run();
+      return;
+    }
+    GroupAdmin admin = node.admin().within(Duration.ofSeconds(30)).groups();
+    var unused = world.stalled.start(() -> request.apply(admin)).thenAccept(this::countRefusal);
+    // Hosts order two requests only if they start more than a nonce's lifetime apart.
+    world.after(3 * SECOND, "the operator abandons a request", then);
+  }
+
+  private void countRefusal(GroupsOutcome<NodeId> outcome) {
+    boolean refused =
+        outcome.problems().values().stream().anyMatch(text -> text.startsWith("stale request"));
+    world.simulation.marks().hitIf(refused, GroupMark.STALE_REQUEST_REFUSED);
   }
 
   private @Nullable Group choose() {
@@ -80,6 +125,7 @@ final class Operator {
     world.simulation.marks().hitIf(group.rests, GroupMark.CHANGE_OF_A_GROUP_AT_REST);
     this.<MembershipOutcome>repeat(
         () -> {
+          requirePresent(group, to);
           List<Integer> leaders = world.leaders(group);
           RaftAdmin admin = leaders.isEmpty() ? null : admin(any(leaders), group.id);
           return admin == null
@@ -107,6 +153,7 @@ final class Operator {
     insist(
         admin -> admin.destroy(group.id, founding, slots.stream().map(Names::id).toList()),
         () -> {
+          world.stalled.release();
           Host host = world.hosts.get(any(slots));
           if (random.nextBoolean() && host.running() != null) {
             host.crash();
@@ -120,6 +167,16 @@ final class Operator {
                 then.run();
               });
         });
+  }
+
+  private void requirePresent(Group group, int slot) {
+    Host.Running running = world.hosts.get(slot).running();
+    if (running != null
+        && running.directory != null
+        && !running.directory.groups().contains(group.id)) {
+      throw world.simulation.failure(
+          "REPLICA_STAYS", Names.id(slot) + " has lost its new replica of " + group.id);
+    }
   }
 
   private void requireGone(Group group, int slot) {

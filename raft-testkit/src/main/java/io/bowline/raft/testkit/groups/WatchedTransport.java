@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.groups;
 
+import io.bowline.raft.host.HostWord;
 import io.bowline.raft.host.WordForm;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
@@ -26,8 +27,9 @@ record WatchedTransport(World world, int slot, Transport real) implements Transp
 
   @Override
   public boolean sendHostMessage(NodeId to, Payload word) {
-    world.moves.said(slot, Objects.requireNonNull(WordForm.decode(word)));
-    return real.sendHostMessage(to, word);
+    HostWord decoded = Objects.requireNonNull(WordForm.decode(word));
+    world.moves.said(slot, decoded);
+    return !world.stalled.drops(decoded) && real.sendHostMessage(to, word);
   }
 
   @Override

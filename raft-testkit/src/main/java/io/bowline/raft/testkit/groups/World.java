@@ -23,6 +23,7 @@ final class World {
   final List<Host> hosts = new ArrayList<>();
   final Map<GroupId, Group> groups = new TreeMap<>();
   final MoveChecks moves = new MoveChecks(this);
+  final StalledRequests stalled = new StalledRequests();
 
   /** When a group last sent a message. */
   long spokeAt;

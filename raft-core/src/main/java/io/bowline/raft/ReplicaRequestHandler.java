@@ -1,0 +1,132 @@
+package io.bowline.raft;
+
+import io.bowline.raft.host.Errands;
+import io.bowline.raft.host.HostWord;
+import io.bowline.raft.host.Line;
+import io.bowline.raft.host.ReplicaRequestGuard;
+import io.bowline.raft.host.ReplicaRequestGuard.Verdict;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.NodeId;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives requests to create or destroy a replica on this host, refuses the stale ones, and passes
+ * the others to a host directory. {@link Errands} is the sending side.
+ *
+ * <p>Thread-safe, and does no I/O on the caller's thread. Checking a request and starting its work
+ * are one atomic step. Answers are sent outside the lock, because the transport is user code.
+ */
+final class ReplicaRequestHandler {
+  private static final int MAX_PROBLEM_LENGTH = 2_000;
+
+  private final RaftHost host;
+  private final List<HostDirectory> directories;
+  private final ReplicaRequestGuard guard;
+  private final Line line;
+
+  ReplicaRequestHandler(
+      RaftHost host, List<HostDirectory> directories, ReplicaRequestGuard guard, Line line) {
+    this.host = host;
+    this.directories = directories;
+    this.guard = guard;
+    this.line = line;
+  }
+
+  /** Handles a request from an older release, which carries nothing that could show it is stale. */
+  void onPlainRequest(NodeId from, HostWord.Request request) {
+    if (!Errands.isCompatibilityCopy(request)) {
+      handle(from, request, null);
+    }
+  }
+
+  void onGuardedRequest(NodeId from, HostWord.Guarded guarded) {
+    handle(from, guarded.request(), guarded);
+  }
+
+  private void handle(NodeId from, HostWord.Request request, HostWord.@Nullable Guarded guarded) {
+    if (from.equals(host.node()) || host.nodes.hosts().contains(from)) {
+      CompletableFuture<HostWord> reply = start(request, guarded);
+      if (reply != null) {
+        var unused = reply.thenAccept(message -> line.tell(from, message));
+      }
+    }
+  }
+
+  /** Returns the reply, or null while the group is busy. The sender then retries. */
+  private synchronized @Nullable CompletableFuture<HostWord> start(
+      HostWord.Request request, HostWord.@Nullable Guarded guarded) {
+    GroupId group = request.group();
+    HostDirectory directory = directoryFor(group);
+    if (directory == null) {
+      return CompletableFuture.completedFuture(
+          answer(request, "it has no host directory: open one with RaftHost.directory"));
+    }
+    if (directory.worksOn(group)) {
+      return null;
+    }
+    Incarnation current = directory.incarnation(group);
+    if (guarded != null) {
+      String refusal = refusal(guarded, current);
+      if (refusal != null) {
+        return CompletableFuture.completedFuture(answer(request, refusal));
+      }
+      if (!guard.hasValidNonce(guarded)) {
+        return CompletableFuture.completedFuture(
+            new HostWord.Challenge(request.errand(), guard.issueNonce(), current));
+      }
+    }
+    CompletableFuture<String> problem =
+        request instanceof HostWord.Destroy destroy
+            ? directory.destroy(group, destroy.founding(), current)
+            : directory.make(group, ((HostWord.Make) request).initial());
+    return problem.thenApply(text -> answer(request, text));
+  }
+
+  /** The directory that is responsible for the group, or else the one with the fewest groups. */
+  private @Nullable HostDirectory directoryFor(GroupId group) {
+    return directories.stream()
+        .min(
+            Comparator.comparing((HostDirectory one) -> !one.holds(group) && !one.worksOn(group))
+                .thenComparing(one -> !one.awaitsCleanup(group))
+                .thenComparingInt(one -> one.groups().size()))
+        .orElse(null);
+  }
+
+  /** Explains why the request is stale, or returns null if it may proceed. */
+  private @Nullable String refusal(HostWord.Guarded guarded, @Nullable Incarnation current) {
+    boolean destroys = guarded.request() instanceof HostWord.Destroy;
+    boolean exists = current != null;
+    if (destroys != exists) {
+      // The request creates and erases nothing. It may be a retry after a lost answer.
+      return null;
+    }
+    Verdict verdict = guard.check(guarded);
+    boolean namesAnother =
+        guarded.nonce() != null && !Objects.equals(guarded.incarnation(), current);
+    String change =
+        (destroys ? "created" : "destroyed")
+            + " a replica of group '"
+            + guarded.request().group()
+            + "' after this request started. Repeat the request if it is still intended";
+    if (verdict == Verdict.CHANGED || namesAnother) {
+      return "stale request: the host " + change;
+    }
+    // A host that has never destroyed a replica has none to revive, so a create may wait for it to
+    // start.
+    if (verdict == Verdict.UNKNOWN
+        && (destroys || directories.stream().anyMatch(HostDirectory::hasEverDestroyed))) {
+      return "stale request: the host has restarted or changed many groups, and may have " + change;
+    }
+    return null;
+  }
+
+  private static HostWord answer(HostWord.Request request, String problem) {
+    return new HostWord.Answer(
+        request.errand(), problem.substring(0, Math.min(problem.length(), MAX_PROBLEM_LENGTH)));
+  }
+}
