@@ -5,6 +5,7 @@ import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
 import io.grpc.NameResolverRegistry;
+import io.grpc.Status;
 import io.grpc.StatusOr;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -37,6 +38,7 @@ final class Addresses extends NameResolverProvider {
   }
 
   private static final String SCHEME = "bowline";
+  private static final String LOOPBACK_QUERY = "loopback-only";
 
   private static final ExecutorService THREADS =
       Executors.newCachedThreadPool(
@@ -60,10 +62,11 @@ final class Addresses extends NameResolverProvider {
 
   private Addresses() {}
 
-  /** The target of a channel to that address. */
-  static String target(String address) {
+  /** Returns the channel target for an address, optionally restricted by {@link LoopbackPolicy}. */
+  static String target(String address, boolean loopbackOnly) {
     try {
-      return new URI(SCHEME, "", "/" + address, null).toString();
+      return new URI(SCHEME, "", "/" + address, loopbackOnly ? LOOPBACK_QUERY : null, null)
+          .toString();
     } catch (URISyntaxException e) {
       throw new IllegalArgumentException("address '" + address + "' cannot be dialled", e);
     }
@@ -89,14 +92,18 @@ final class Addresses extends NameResolverProvider {
     if (!SCHEME.equals(target.getScheme())) {
       return null;
     }
-    return new Resolver(HostPort.parse("address", target.getPath().substring(1)));
+    return new Resolver(
+        HostPort.parse("address", target.getPath().substring(1)),
+        LOOPBACK_QUERY.equals(target.getQuery()));
   }
 
   private static final class Resolver extends NameResolver {
     private final HostPort where;
+    private final boolean loopbackOnly;
     private volatile boolean isOver;
 
-    Resolver(HostPort where) {
+    Resolver(HostPort where, boolean loopbackOnly) {
+      this.loopbackOnly = loopbackOnly;
       this.where = where;
     }
 
@@ -107,8 +114,14 @@ final class Addresses extends NameResolverProvider {
 
     @Override
     public void start(Listener2 listener) {
+      // Every outgoing connection passes here, including those to addresses learned from peers.
+      if (loopbackOnly && !LoopbackPolicy.allows(where)) {
+        listener.onError(
+            Status.UNAVAILABLE.withDescription(LoopbackPolicy.refusal("address", where)));
+        return;
+      }
       CompletableFuture<InetAddress[]> told =
-          lookUp(where.host())
+          lookUp((loopbackOnly ? LoopbackPolicy.toLiteral(where) : where).host())
               .whenComplete(
                   (found, failure) -> {
                     if (!isOver) {

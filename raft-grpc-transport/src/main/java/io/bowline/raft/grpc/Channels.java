@@ -29,13 +29,15 @@ final class Channels {
   /** A channel with one connection of its own; callbacks run on that connection's thread. */
   static ManagedChannel open(String address, int maxMessageBytes, Gate gate) {
     return open(
-        Grpc.newChannelBuilder(Addresses.target(address), gate.dialling()), maxMessageBytes);
+        Grpc.newChannelBuilder(Addresses.target(address, gate.isLoopbackOnly()), gate.dialling()),
+        maxMessageBytes);
   }
 
   /** The same on the threads of a host. */
   static ManagedChannel toPeer(String address, PeerContext context) {
     return open(
-        context.loops.dialling(Addresses.target(address), context.gate.dialling()),
+        context.loops.dialling(
+            Addresses.target(address, context.gate.isLoopbackOnly()), context.gate.dialling()),
         Bounds.INBOUND_BYTES);
   }
 

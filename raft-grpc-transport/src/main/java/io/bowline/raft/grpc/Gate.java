@@ -63,21 +63,36 @@ final class Gate {
   private final @Nullable Tls tls;
   private final @Nullable Authenticator tokens;
   private final Authorizer authorizer;
+  private final boolean loopbackOnly;
   private final ChannelCredentials dialling;
   private Runnable unwatch = () -> {};
 
   Gate(@Nullable Tls tls, @Nullable Authenticator tokens, Authorizer authorizer) {
+    this(tls, tokens, authorizer, false);
+  }
+
+  private Gate(
+      @Nullable Tls tls,
+      @Nullable Authenticator tokens,
+      Authorizer authorizer,
+      boolean loopbackOnly) {
+    this.loopbackOnly = loopbackOnly;
     this.tls = tls;
     this.tokens = tokens;
     this.authorizer = authorizer;
     this.dialling = tls == null ? InsecureChannelCredentials.create() : NettyTls.dialling(tls);
   }
 
-  /** Of a builder: nobody speaks plaintext because they have forgotten TLS. */
-  static void requireChoice(@Nullable Tls tls, boolean plaintext, Problems problems) {
-    problems.unless(
-        tls != null || plaintext,
-        "tls=null: give it tls(...), or call plaintext() where nobody else reaches the network");
+  /** For a transport that chose neither TLS nor plaintext; see {@link LoopbackPolicy}. */
+  static Gate loopbackOnly() {
+    return new Gate(null, null, Authorizer.ALL_GROUPS, true);
+  }
+
+  boolean isLoopbackOnly() {
+    return loopbackOnly;
+  }
+
+  static void rejectConflictingModes(@Nullable Tls tls, boolean plaintext, Problems problems) {
     problems.unless(tls == null || !plaintext, "tls and plaintext are both set: set one of them");
   }
 

@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.logging.GuardedLog;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Problems;
 import io.grpc.Metadata;
@@ -33,14 +34,34 @@ public final class GrpcClientTransport implements ClientTransport {
     this.maxReplyBytes = builder.maxReplyBytes;
     this.queueBytes = builder.queueBytes;
     this.token = builder.token;
-    this.gate = new Gate(builder.tls, null, Authorizer.ALL_GROUPS);
+    this.gate =
+        builder.tls == null && !builder.plaintext
+            ? Gate.loopbackOnly()
+            : new Gate(builder.tls, null, Authorizer.ALL_GROUPS);
     this.channels = new SharedChannels(maxReplyBytes + REPLY_HEADER_BYTES, gate);
     gate.open();
+    if (gate.isLoopbackOnly()) {
+      GuardedLog.of(GrpcClientTransport.class).warn(null, LoopbackPolicy.WARNING);
+    }
   }
 
-  /** A builder; it must be given {@link Builder#tls} or {@link Builder#plaintext}. */
+  /**
+   * Returns a builder. Without {@link Builder#tls} or {@link Builder#plaintext}, the transport runs
+   * in plaintext with a warning and dials only loopback addresses.
+   */
   public static Builder builder() {
     return new Builder();
+  }
+
+  /**
+   * Returns a plaintext transport that dials only loopback addresses.
+   *
+   * @deprecated use {@link Builder#tls} or {@link #plaintext()}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public static GrpcClientTransport create() {
+    return builder().build();
   }
 
   /** For nodes without TLS, with the defaults. */
@@ -103,6 +124,9 @@ public final class GrpcClientTransport implements ClientTransport {
       HostPort parsed = HostPort.parse("address", address);
       if (parsed.host().chars().anyMatch(c -> c == '/' || Character.isWhitespace(c))) {
         return "address '" + address + "' has a slash or a space in its host: write host:port";
+      }
+      if (gate.isLoopbackOnly() && !LoopbackPolicy.allows(parsed)) {
+        return LoopbackPolicy.refusal("address", parsed);
       }
       return parsed.port() == 0
           ? "address '" + address + "' has port 0: give the port that the node listens on"
@@ -209,7 +233,7 @@ public final class GrpcClientTransport implements ClientTransport {
       problems.unless(
           tls != null || token == null,
           "tls=null, and a token is set: it would be sent in plaintext, so set tls");
-      Gate.requireChoice(tls, plaintext, problems);
+      Gate.rejectConflictingModes(tls, plaintext, problems);
       problems.throwIfAny();
       return new GrpcClientTransport(this);
     }

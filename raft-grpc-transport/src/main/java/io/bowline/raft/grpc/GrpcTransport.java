@@ -59,8 +59,9 @@ public final class GrpcTransport implements Transport {
   }
 
   /**
-   * A builder; it must be given the address to listen on, and {@link Builder#tls} or {@link
-   * Builder#plaintext}.
+   * Returns a builder, which requires a listen address. Without {@link Builder#tls} or {@link
+   * Builder#plaintext}, the transport runs in plaintext with a warning, listens on and dials only
+   * loopback addresses, and cannot serve the admin API.
    */
   public static Builder builder() {
     return new Builder();
@@ -79,7 +80,9 @@ public final class GrpcTransport implements Transport {
     Rehearsal.once();
     GrpcListener open;
     try {
-      open = GrpcListener.open(listen, started, admin);
+      open =
+          GrpcListener.open(
+              gate.isLoopbackOnly() ? LoopbackPolicy.toLiteral(listen) : listen, started, admin);
     } catch (IOException | RuntimeException e) {
       started.loops.close();
       throw e;
@@ -90,7 +93,9 @@ public final class GrpcTransport implements Transport {
     context = started;
     gate.open();
     own.info("listening", "address", address());
-    if (gate.isPlaintext()) {
+    if (gate.isLoopbackOnly()) {
+      own.warn(null, LoopbackPolicy.WARNING);
+    } else if (gate.isPlaintext()) {
       own.warn(
           null,
           "listens without TLS: "
@@ -105,15 +110,24 @@ public final class GrpcTransport implements Transport {
    * admin}; without it anybody may.
    *
    * @param host whose transport this is
+   * @throws IllegalStateException if the builder chose neither TLS nor plaintext
    */
   public void serveAdmin(RaftHost host) {
+    requireExplicitMode();
     admin.serve(Objects.requireNonNull(host, "host"));
   }
 
   /** The same, and they may send it a backup to make a group of. */
   public void serveAdmin(RaftHost host, Restorer restorer) {
+    requireExplicitMode();
     admin.restores.restorer = Objects.requireNonNull(restorer, "restorer");
     serveAdmin(host);
+  }
+
+  private void requireExplicitMode() {
+    if (gate.isLoopbackOnly()) {
+      throw new IllegalStateException("cannot serve the admin API: " + LoopbackPolicy.REMEDY);
+    }
   }
 
   @Override
@@ -350,7 +364,8 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Mutual TLS for peers, clients and operators; this or {@link #plaintext} is required.
+     * Mutual TLS for peers, clients and operators. Addresses other than loopback require this or
+     * {@link #plaintext}.
      *
      * @param files whose certificate names this host's cluster and node
      */
@@ -409,10 +424,18 @@ public final class GrpcTransport implements Transport {
           tls != null || (authenticator == null && authorizer == null),
           "tls=null, and an authenticator or an authorizer is set: without TLS anybody may speak as a member, so set tls");
       problems.given("budget", budget, "give TransportBudget.defaults()");
-      Gate.requireChoice(tls, plaintext, problems);
+      Gate.rejectConflictingModes(tls, plaintext, problems);
+      boolean loopbackOnly = tls == null && !plaintext;
+      if (loopbackOnly) {
+        LoopbackPolicy.check("listen", own, problems);
+        LoopbackPolicy.check("advertise", advertised, problems);
+      }
       problems.throwIfAny();
       Gate gate =
-          new Gate(tls, authenticator, authorizer == null ? Authorizer.ALL_GROUPS : authorizer);
+          loopbackOnly
+              ? Gate.loopbackOnly()
+              : new Gate(
+                  tls, authenticator, authorizer == null ? Authorizer.ALL_GROUPS : authorizer);
       TransportLimits limits = TransportLimits.defaults().with(controlBytes, entriesBytes, budget);
       Scheduler timer = scheduler == null ? new Timer("bowline-grpc-timer") : scheduler;
       return new GrpcTransport(Objects.requireNonNull(own), advertised, limits, gate, timer);

@@ -283,10 +283,12 @@ class StrangersTest {
   }
 
   @Test
-  void nobodySpeaksPlaintextWithoutSayingSo() {
-    assertThatThrownBy(GrpcTransport.builder().listen("127.0.0.1:0")::build)
+  void plaintextBeyondLoopbackRequiresAnExplicitChoice() {
+    assertThatThrownBy(GrpcTransport.builder().listen("0.0.0.0:0")::build)
         .hasMessageContaining("plaintext()");
-    assertThatThrownBy(GrpcClientTransport.builder()::build).hasMessageContaining("plaintext()");
+    try (GrpcClientTransport client = GrpcClientTransport.builder().build()) {
+      assertThat(client.problem("192.0.2.1:4000")).contains("plaintext()");
+    }
   }
 
   @Test
