@@ -61,7 +61,7 @@ public final class RaftHost implements AutoCloseable {
     this.maxMessageBytes = given.maxMessageBytes;
     this.nodes = new HostGroups(node);
     this.groups = nodes.open;
-    this.commons = new Commons(this, given.restAfter, given.cacheBytes);
+    this.commons = new Commons(this, given.quiesceAfter, given.cacheBytes);
   }
 
   /**
@@ -229,7 +229,7 @@ public final class RaftHost implements AutoCloseable {
     private @Nullable Executor callbackExecutor;
     private @Nullable Disk disk;
     private int maxMessageBytes = 8 << 20;
-    private @Nullable Duration restAfter;
+    private @Nullable Duration quiesceAfter;
     private long cacheBytes = 256 << 20;
     private boolean balances;
 
@@ -334,15 +334,30 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * When a group stops its heartbeats and timers (docs/operations/many-groups.md). Default: in a
-     * {@link HostDirectory} after an election timeout, elsewhere never.
+     * Sets when an idle group quiesces, that is, stops its heartbeats and timers until the next
+     * request. By default, groups in a {@link HostDirectory} quiesce after one election timeout and
+     * other groups never do. Has no effect unless the transport supports host messages.
      *
-     * @param quiet so long without a call, up to a day; zero for never
+     * @param idleTime how long a group must receive no requests before it quiesces; at most one
+     *     day; zero disables quiescence
      * @return this
      */
-    public Builder restAfter(Duration quiet) {
-      restAfter = quiet;
+    public Builder quiesceAfter(Duration idleTime) {
+      quiesceAfter = idleTime;
       return this;
+    }
+
+    /**
+     * Former name of {@link #quiesceAfter}.
+     *
+     * @param idleTime see {@link #quiesceAfter}
+     * @return this
+     * @deprecated use {@link #quiesceAfter}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public Builder restAfter(Duration idleTime) {
+      return quiesceAfter(idleTime);
     }
 
     /**
@@ -387,7 +402,7 @@ public final class RaftHost implements AutoCloseable {
       problems.given("node", node, "give this node an id of its own");
       problems.given("transport", transport, "give it a GrpcTransport");
       problems.within("maxMessageBytes", maxMessageBytes, 64 << 10, 64 << 20);
-      Commons.check(problems, restAfter, cacheBytes, balances ? transport : null);
+      Commons.check(problems, quiesceAfter, cacheBytes, balances ? transport : null);
       problems.unless(
           environment == null || (callbackExecutor == null && disk == null),
           "environment=%s comes with an executor and a disk of its own: set it or them",
