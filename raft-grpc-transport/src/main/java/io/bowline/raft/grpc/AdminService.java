@@ -49,11 +49,11 @@ final class AdminService {
     thread.close();
   }
 
-  ServerServiceDefinition define(PeerContext context, Doorman doorman) {
+  ServerServiceDefinition define(PeerContext context, StreamAdmission admission) {
     return ServerServiceDefinition.builder(Methods.ADMIN)
         .addMethod(
             Methods.served(Methods.ADMIN, Methods.ASK),
-            doorman.before(
+            admission.guard(
                 Gate.Door.ADMIN,
                 (call, headers, inbound) -> {
                   AdminStream stream =
@@ -247,8 +247,8 @@ final class AdminService {
               .setFeatureLevel(context.local.featureLevel())
               .setClockMillis(System.currentTimeMillis())
               .addAllTlsProblems(context.gate.tlsProblems())
-              .setConnections(context.lobby.clients.connections())
-              .setStreams(context.lobby.clients.streams());
+              .setConnections(context.admission.clients.connections())
+              .setStreams(context.admission.clients.streams());
       return context.gate.isPlaintext() ? view : view.setCertificateDays(context.gate.daysLeft());
     }
   }

@@ -15,6 +15,9 @@ final class Bounds {
   /** Packets, requests or replies of one message: what they take in memory is many times larger. */
   static final int ITEMS = 4_096;
 
+  /** Maximum number of groups on one peer stream. */
+  static final int MAX_GROUPS = 1 << 16;
+
   /** Term runs of one append reply. */
   static final int RUNS = 64;
 

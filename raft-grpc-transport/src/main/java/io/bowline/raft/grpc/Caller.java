@@ -1,8 +1,5 @@
 package io.bowline.raft.grpc;
 
-import com.google.common.hash.Hashing;
-import io.bowline.raft.model.SessionOpening;
-import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
@@ -19,14 +16,6 @@ public record Caller(Role role, String name) {
     CLIENT,
     /** It may see and change members and leaders, and take backups; it is no client. */
     ADMIN
-  }
-
-  /** The name of its sessions; one that an authenticator has given may be anything. */
-  String sessionName() {
-    String plain = role.name().toLowerCase(Locale.ROOT) + "/" + name;
-    return SessionOpening.isName(plain)
-        ? plain
-        : "#" + Hashing.sha256().hashString(plain, StandardCharsets.UTF_8);
   }
 
   @Override

@@ -34,10 +34,9 @@ final class Channels {
   }
 
   /** The same on the threads of a host. */
-  static ManagedChannel toPeer(String address, PeerContext context) {
+  static ManagedChannel toPeer(String address, NettyLoops loops, Gate gate) {
     return open(
-        context.loops.dialling(
-            Addresses.target(address, context.gate.isLoopbackOnly()), context.gate.dialling()),
+        loops.dialling(Addresses.target(address, gate.isLoopbackOnly()), gate.dialling()),
         Bounds.INBOUND_BYTES);
   }
 
@@ -85,18 +84,5 @@ final class Channels {
 
   private static boolean says(Throwable cause, String word) {
     return String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains(word);
-  }
-
-  /** A status in words. */
-  static String describe(Status status) {
-    StringBuilder text = new StringBuilder(status.getCode().toString());
-    if (status.getDescription() != null) {
-      text.append(": ").append(status.getDescription());
-    }
-    Throwable cause = status.getCause();
-    if (cause != null && cause.getMessage() != null) {
-      text.append(" (").append(cause.getMessage()).append(')');
-    }
-    return text.toString();
   }
 }

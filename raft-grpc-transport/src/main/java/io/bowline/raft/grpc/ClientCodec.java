@@ -12,6 +12,7 @@ import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.TraceContext;
@@ -56,6 +57,17 @@ final class ClientCodec {
       io.bowline.raft.grpc.proto.ClientRequest.OPEN_SESSION_FIELD_NUMBER;
   private static final int CLOSE =
       io.bowline.raft.grpc.proto.ClientRequest.CLOSE_SESSION_FIELD_NUMBER;
+  private static final int LEASE = io.bowline.raft.grpc.proto.ClientRequest.LEASE_FIELD_NUMBER;
+  private static final int ANY_MEMBER =
+      io.bowline.raft.grpc.proto.ClientRequest.ANY_MEMBER_FIELD_NUMBER;
+  private static final int AT_LEAST =
+      io.bowline.raft.grpc.proto.ClientRequest.AT_LEAST_INDEX_FIELD_NUMBER;
+  private static final int AT_MOST_OLD =
+      io.bowline.raft.grpc.proto.ClientRequest.AT_MOST_OLD_NANOS_FIELD_NUMBER;
+  private static final int FOUNDING_HIGH =
+      io.bowline.raft.grpc.proto.ClientRequest.AT_LEAST_FOUNDING_HIGH_FIELD_NUMBER;
+  private static final int FOUNDING_LOW =
+      io.bowline.raft.grpc.proto.ClientRequest.AT_LEAST_FOUNDING_LOW_FIELD_NUMBER;
 
   /** The requests of one message. */
   record Received(
@@ -151,7 +163,7 @@ final class ClientCodec {
       return length + CodedOutputStream.computeMessageSize(GREET, greet(greet));
     }
     if (request instanceof ClientRequest.Query query) {
-      length += ModeCodec.length(query.mode());
+      length += readModeLength(query.mode());
     } else if (request instanceof ClientRequest.Command command && command.trace() != null) {
       length += CodedOutputStream.computeMessageSize(TRACE, trace(command.trace()));
     }
@@ -187,7 +199,7 @@ final class ClientCodec {
       }
     } else if (request instanceof ClientRequest.Query query) {
       WireCodec.write(out, QUERY, query.query());
-      ModeCodec.write(out, query.mode());
+      writeReadMode(out, query.mode());
     } else if (request instanceof ClientRequest.OpenSession) {
       out.writeBool(OPEN, true);
     } else if (request instanceof ClientRequest.CloseSession) {
@@ -300,12 +312,12 @@ final class ClientCodec {
           kind = field;
           payload = WireCodec.payload(in, bytes);
         }
-        case ModeCodec.LEASE, ModeCodec.ANY_MEMBER, ModeCodec.AT_LEAST, ModeCodec.AT_MOST_OLD -> {
+        case LEASE, ANY_MEMBER, AT_LEAST, AT_MOST_OLD -> {
           mode = field;
           modeValue = in.readUInt64();
         }
-        case ModeCodec.FOUNDING_HIGH -> foundingHigh = in.readFixed64();
-        case ModeCodec.FOUNDING_LOW -> foundingLow = in.readFixed64();
+        case FOUNDING_HIGH -> foundingHigh = in.readFixed64();
+        case FOUNDING_LOW -> foundingLow = in.readFixed64();
         case TRACE -> trace = trace(in.readByteArray());
         case OPEN, CLOSE -> {
           kind = field;
@@ -320,11 +332,7 @@ final class ClientCodec {
     }
     if (kind == QUERY) { // it has no session
       return new ClientRequest.Query(
-          id,
-          group,
-          timeoutNanos,
-          payload,
-          ModeCodec.mode(mode, modeValue, foundingHigh, foundingLow));
+          id, group, timeoutNanos, payload, toReadMode(mode, modeValue, foundingHigh, foundingLow));
     }
     SessionKey known = before.key();
     SessionKey key = namesKey || known == null ? new SessionKey(keyHigh, keyLow) : known;
@@ -359,5 +367,52 @@ final class ClientCodec {
         before = before.and(request);
       }
     }
+  }
+
+  /** The default read mode, linearizable, is encoded as no field at all. */
+  private static int readModeLength(ReadMode mode) {
+    if (mode instanceof ReadMode.Linearizable) {
+      return 0;
+    }
+    if (mode instanceof ReadMode.AtLeast least) {
+      return CodedOutputStream.computeUInt64Size(AT_LEAST, least.index())
+          + CodedOutputStream.computeFixed64Size(FOUNDING_HIGH, 0)
+          + CodedOutputStream.computeFixed64Size(FOUNDING_LOW, 0);
+    }
+    if (mode instanceof ReadMode.AtMostOld old) {
+      return CodedOutputStream.computeUInt64Size(AT_MOST_OLD, old.ageNanos());
+    }
+    return CodedOutputStream.computeBoolSize(
+        mode instanceof ReadMode.Lease ? LEASE : ANY_MEMBER, true);
+  }
+
+  private static void writeReadMode(CodedOutputStream out, ReadMode mode) throws IOException {
+    if (mode instanceof ReadMode.Lease) {
+      out.writeBool(LEASE, true);
+    } else if (mode instanceof ReadMode.AnyMember) {
+      out.writeBool(ANY_MEMBER, true);
+    } else if (mode instanceof ReadMode.AtLeast least) {
+      out.writeUInt64(AT_LEAST, least.index());
+      out.writeFixed64(FOUNDING_HIGH, least.founding().high());
+      out.writeFixed64(FOUNDING_LOW, least.founding().low());
+    } else if (mode instanceof ReadMode.AtMostOld old) {
+      out.writeUInt64(AT_MOST_OLD, old.ageNanos());
+    } else if (!(mode instanceof ReadMode.Linearizable)) {
+      throw new AssertionError("no form for " + mode);
+    }
+  }
+
+  /** Converts a decoded read-mode field. {@code field} is 0 if the request had none. */
+  private static ReadMode toReadMode(int field, long value, long foundingHigh, long foundingLow)
+      throws IOException {
+    return switch (field) {
+      case LEASE -> ReadMode.lease();
+      case ANY_MEMBER -> ReadMode.anyMember();
+      case AT_LEAST ->
+          new ReadMode.AtLeast(
+              new FoundingId(foundingHigh, foundingLow), Bounds.number("at_least_index", value));
+      case AT_MOST_OLD -> new ReadMode.AtMostOld(Bounds.ordinal("at_most_old_nanos", value));
+      default -> ReadMode.linearizable();
+    };
   }
 }

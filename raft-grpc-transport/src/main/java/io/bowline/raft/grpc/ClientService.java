@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc;
 
+import com.google.common.hash.Hashing;
 import io.bowline.raft.grpc.proto.ClientHello;
 import io.bowline.raft.grpc.proto.ReplyBatch;
 import io.bowline.raft.grpc.proto.ServerHello;
@@ -7,6 +8,7 @@ import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import io.grpc.Metadata;
@@ -14,8 +16,10 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +35,7 @@ final class ClientService extends ServerCall.Listener<byte[]>
   private final Greetings greetings;
   private final Inbound inbound;
   private final Intake intake;
-  private final UnsentBytes unsent;
+  private final ConnectionAccount.UnsentBytes unsent;
   private boolean greeted;
   private volatile int maxReplyBytes;
 
@@ -39,20 +43,28 @@ final class ClientService extends ServerCall.Listener<byte[]>
     this.inbound = inbound;
     this.context = context;
     this.call = call;
-    this.greetings = new Greetings(context.gate.isPlaintext() ? "" : inbound.caller.sessionName());
+    this.greetings = new Greetings(context.gate.isPlaintext() ? "" : sessionName(inbound.caller));
     this.outbox =
         new Outbox<>(Long.MAX_VALUE, TransportLimits.BATCH_BYTES, ReplyCodec::byteLength, this);
     this.intake =
         new Intake(
             inbound, context.limits, this::handOver, () -> call.request(1), outbox::queuedBytes);
-    this.unsent = new UnsentBytes(inbound.visit.holdings());
+    this.unsent = inbound.visit.account().newUnsentBytes();
   }
 
-  static ServerServiceDefinition define(PeerContext context, Doorman doorman) {
+  /** Returns the owner name of a caller's sessions, hashed if it is not a valid session name. */
+  private static String sessionName(Caller caller) {
+    String plain = caller.role().name().toLowerCase(Locale.ROOT) + "/" + caller.name();
+    return SessionOpening.isName(plain)
+        ? plain
+        : "#" + Hashing.sha256().hashString(plain, StandardCharsets.UTF_8);
+  }
+
+  static ServerServiceDefinition define(PeerContext context, StreamAdmission admission) {
     return ServerServiceDefinition.builder(Methods.CLIENT)
         .addMethod(
             Methods.served(Methods.CLIENT, Methods.REQUESTS),
-            doorman.before(
+            admission.guard(
                 Gate.Door.CLIENT,
                 (call, headers, inbound) -> {
                   ClientService service = new ClientService(context, call, inbound);
@@ -187,10 +199,10 @@ final class ClientService extends ServerCall.Listener<byte[]>
       return new Refusal.Overloaded(
           "unread bytes of this client", context.limits.clientReplyBytes(), queued);
     }
-    Room room = context.lobby.clients;
-    return inbound.visit.holdings().isOverUnsent()
+    ResourcePool pool = context.admission.clients;
+    return inbound.visit.account().exceedsUnsentShare()
         ? new Refusal.Overloaded(
-            "unread bytes of all clients", room.mostUnsent(), room.unsent.get())
+            "unread bytes of all clients", pool.maxUnsentBytes(), pool.unsentBytes())
         : null;
   }
 
@@ -202,7 +214,7 @@ final class ClientService extends ServerCall.Listener<byte[]>
   @Override
   public void reply(List<ClientReply> replies) {
     outbox.add(withinLimit(replies));
-    unsent.queued(outbox.queuedBytes());
+    unsent.onQueued(outbox.queuedBytes());
     int served = 0;
     int refused = 0;
     for (ClientReply reply : replies) {
@@ -250,14 +262,14 @@ final class ClientService extends ServerCall.Listener<byte[]>
   @Override
   public void transmit(List<ClientReply> batch) {
     Outgoing message = ReplyCodec.encode(batch);
-    unsent.transmitted(message.available(), outbox.queuedBytes());
+    unsent.onTransmitted(message.available(), outbox.queuedBytes());
     call.sendMessage(message);
     intake.answered(0, 0);
   }
 
   @Override
   public void onReady() {
-    unsent.sent(outbox.queuedBytes());
+    unsent.onFlushed(outbox.queuedBytes());
     outbox.drain();
   }
 
@@ -269,7 +281,7 @@ final class ClientService extends ServerCall.Listener<byte[]>
   @Override
   public void onCancel() {
     intake.end();
-    unsent.end();
+    unsent.release();
     greetings.end();
     outbox.close();
   }

@@ -21,7 +21,7 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a {@link Tls} as they were at one time, all fitting each other.
+ * The files of a {@link TlsContext} as they were at one time, all fitting each other.
  *
  * @param chain the certificates sent in a handshake, leaf first; empty for a client without any
  * @param path the leaf and its issuers, including the trusted CA if the chain leads to one

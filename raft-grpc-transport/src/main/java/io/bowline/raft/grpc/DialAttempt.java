@@ -23,9 +23,6 @@ import java.util.concurrent.TimeUnit;
  * reach a new one.
  */
 final class DialAttempt extends PeerStream {
-  /** How long a stream that ends in order may take for its last words. */
-  static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
   /** A peer that has not said hello by then is not there. */
   private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -45,7 +42,7 @@ final class DialAttempt extends PeerStream {
     this.link = link;
     this.address = address;
     this.connection = context.nextConnection();
-    this.channel = Channels.toPeer(address, context);
+    this.channel = Channels.toPeer(address, context.loops, context.gate);
     this.call = channel.newCall(Methods.dialed(Methods.PEER, kind.rpc()), Channels.OPTIONS);
   }
 
@@ -135,7 +132,7 @@ final class DialAttempt extends PeerStream {
   void opened(LocalNode node) {
     hint(false);
     if (connection().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress at) {
-      context.lobby.origins.know(Origins.name(at.getAddress()));
+      context.admission.origins.know(Origins.name(at.getAddress()));
     }
     link.opened(this);
     link.groups().forEach(this::openLink);
@@ -253,7 +250,7 @@ final class DialAttempt extends PeerStream {
   @Override
   void endCall(String reason) {
     outbox.finish(call::halfClose);
-    context.after(GRACE_NANOS, () -> call.cancel(reason, null));
+    context.after(TransportLimits.CLOSE_GRACE_NANOS, () -> call.cancel(reason, null));
   }
 
   @Override

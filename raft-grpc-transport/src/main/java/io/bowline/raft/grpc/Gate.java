@@ -60,19 +60,19 @@ final class Gate {
     }
   }
 
-  private final @Nullable Tls tls;
+  private final @Nullable TlsContext tls;
   private final @Nullable Authenticator tokens;
   private final Authorizer authorizer;
   private final boolean loopbackOnly;
   private final ChannelCredentials dialling;
   private Runnable unwatch = () -> {};
 
-  Gate(@Nullable Tls tls, @Nullable Authenticator tokens, Authorizer authorizer) {
+  Gate(@Nullable TlsContext tls, @Nullable Authenticator tokens, Authorizer authorizer) {
     this(tls, tokens, authorizer, false);
   }
 
   private Gate(
-      @Nullable Tls tls,
+      @Nullable TlsContext tls,
       @Nullable Authenticator tokens,
       Authorizer authorizer,
       boolean loopbackOnly) {
@@ -92,7 +92,8 @@ final class Gate {
     return loopbackOnly;
   }
 
-  static void rejectConflictingModes(@Nullable Tls tls, boolean plaintext, Problems problems) {
+  static void rejectConflictingModes(
+      @Nullable TlsContext tls, boolean plaintext, Problems problems) {
     problems.unless(tls == null || !plaintext, "tls and plaintext are both set: set one of them");
   }
 
@@ -289,6 +290,18 @@ final class Gate {
         !wasOpen
             && status.getCode() == Status.Code.UNAVAILABLE
             && causes.stream().noneMatch(ConnectException.class::isInstance);
-    return Channels.describe(status) + (tls != null && mayBeOfTls ? "; " + tls.describeOwn() : "");
+    return formatStatus(status) + (tls != null && mayBeOfTls ? "; " + tls.describeOwn() : "");
+  }
+
+  private static String formatStatus(Status status) {
+    StringBuilder text = new StringBuilder(status.getCode().toString());
+    if (status.getDescription() != null) {
+      text.append(": ").append(status.getDescription());
+    }
+    Throwable cause = status.getCause();
+    if (cause != null && cause.getMessage() != null) {
+      text.append(" (").append(cause.getMessage()).append(')');
+    }
+    return text.toString();
   }
 }

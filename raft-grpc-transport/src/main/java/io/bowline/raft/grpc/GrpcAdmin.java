@@ -52,7 +52,7 @@ public final class GrpcAdmin implements AutoCloseable {
   private final Context.CancellableContext open = Context.ROOT.withCancellation();
 
   private GrpcAdmin(@Nullable Tls tls) {
-    this.gate = new Gate(tls, null, Authorizer.ALL_GROUPS);
+    this.gate = new Gate(Tls.contextOrNull(tls), null, Authorizer.ALL_GROUPS);
     gate.open();
   }
 

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /**
  * One client's stream to one node. Many requests are in flight at once, and the answers come in any
@@ -32,7 +33,16 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   /** Up to one frame of HTTP/2 a message is never seen by halves. */
   private static final int SMALL_BYTES = 16 << 10;
 
-  private final GrpcClientTransport transport;
+  /** The collaborators and limits that all connections of one client transport share. */
+  record Context(
+      SharedChannels channels,
+      Gate gate,
+      Scheduler timer,
+      int maxReplyBytes,
+      long queueBytes,
+      Consumer<GrpcClientConnection> onClosed) {}
+
+  private final Context context;
   private final String address;
   private final ClientTransport.Listener listener;
   private final SharedChannels.Line line;
@@ -52,11 +62,11 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private volatile long askedNanos = System.nanoTime();
 
   GrpcClientConnection(
-      GrpcClientTransport transport,
+      Context context,
       String address,
       ClientTransport.Listener listener,
       SharedChannels.Line line) {
-    this.transport = transport;
+    this.context = context;
     this.address = address;
     this.listener = listener;
     this.line = line;
@@ -64,27 +74,29 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
         line.channel.newCall(Methods.dialed(Methods.CLIENT, Methods.REQUESTS), Channels.OPTIONS);
     this.outbox =
         new Outbox<>(
-            transport.queueBytes(), TransportLimits.BATCH_BYTES, ClientCodec::byteLength, this);
+            context.queueBytes(), TransportLimits.BATCH_BYTES, ClientCodec::byteLength, this);
     this.drain = outbox::drain;
   }
 
   void dial(Metadata headers) {
-    if (transport.channels().takeTurn(line, () -> dialLater(headers))) {
+    if (context.channels().takeTurn(line, () -> dialLater(headers))) {
       start(headers);
     }
   }
 
   private void dialLater(Metadata headers) {
-    if (transport.channels().isRetired(line)) {
+    if (context.channels().isRetired(line)) {
       abandon("its connection was given up");
     }
     start(headers);
   }
 
   private void passTurn() {
-    Runnable next = hasTurn.getAndSet(false) ? transport.channels().passTurn(line) : null;
+    Runnable next = hasTurn.getAndSet(false) ? context.channels().passTurn(line) : null;
     if (next != null) {
-      transport.after(0, next); // not here: where each fails at once, they would call each other
+      context
+          .timer()
+          .after(0, next); // not here: where each fails at once, they would call each other
     }
   }
 
@@ -109,9 +121,9 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
                 .setHello(
                     ClientHello.newBuilder()
                         .setProtocol(Handshake.PROTOCOL)
-                        .setMaxReplyBytes(transport.maxReplyBytes()))
+                        .setMaxReplyBytes(context.maxReplyBytes()))
                 .build()));
-    transport.after(HELLO_NANOS, this::requireHello);
+    context.timer().after(HELLO_NANOS, this::requireHello);
   }
 
   private void requireHello() {
@@ -128,7 +140,7 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private void retireIfSilent() {
     long asked = askedNanos;
     if (line.isSilentSince(asked) && System.nanoTime() - asked >= SILENT_NANOS) {
-      transport.channels().retire(line);
+      context.channels().retire(line);
     }
   }
 
@@ -141,7 +153,7 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
       if (hello != null && !open) {
         maxRequestBytes = hello.getMaxRequestBytes();
         open = true;
-        transport.channels().reached(line);
+        context.channels().reached(line);
         passTurn();
         listener.opened();
       }
@@ -193,7 +205,7 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     if (!small.isEmpty() && !outbox.offerAll(small)) {
       return false;
     }
-    transport.after(0, () -> listener.replies(refused));
+    context.timer().after(0, () -> listener.replies(refused));
     return true;
   }
 
@@ -223,7 +235,7 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   /** So much of this stream is in gRPC's buffer. */
   private void unsent(long bytes) {
     if (bytes != 0 || unsent.get() != 0) {
-      line.unsent(bytes - unsent.getAndSet(bytes)).forEach(next -> transport.after(0, next));
+      line.unsent(bytes - unsent.getAndSet(bytes)).forEach(next -> context.timer().after(0, next));
     }
   }
 
@@ -241,15 +253,15 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    String reason = transport.gate().describe(status, open);
+    String reason = context.gate().describe(status, open);
     boolean isUnreached =
         status.getCode() == Status.Code.UNAVAILABLE
             || status.getCode() == Status.Code.UNAUTHENTICATED;
     if (isUnreached && !open) { // the next connection has the newest certificate
 
-      transport.channels().unreachable(line, reason);
+      context.channels().unreachable(line, reason);
     } else if (status.getCode() == Status.Code.UNAVAILABLE) {
-      transport.channels().retire(line);
+      context.channels().retire(line);
     }
     closed(reason);
   }
@@ -276,11 +288,11 @@ final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private void closed(String reason) {
     open = false;
     outbox.close();
-    transport.over(this);
+    context.onClosed().accept(this);
     unsent(0);
     passTurn();
     if (over.compareAndSet(false, true)) {
-      transport.channels().leave(line);
+      context.channels().leave(line);
       listener.closed("the connection to " + address + " is closed: " + reason);
     }
   }

@@ -24,21 +24,21 @@ public final class GrpcClientTransport implements ClientTransport {
   private final SharedChannels channels;
   private final Gate gate;
   private final @Nullable Supplier<String> token;
-  private final int maxReplyBytes;
-  private final long queueBytes;
+  private final GrpcClientConnection.Context context;
   private final Timer timer = new Timer("bowline-grpc-client-timer");
   private final Set<GrpcClientConnection> connections = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   private GrpcClientTransport(Builder builder) {
-    this.maxReplyBytes = builder.maxReplyBytes;
-    this.queueBytes = builder.queueBytes;
     this.token = builder.token;
     this.gate =
         builder.tls == null && !builder.plaintext
             ? Gate.loopbackOnly()
-            : new Gate(builder.tls, null, Authorizer.ALL_GROUPS);
-    this.channels = new SharedChannels(maxReplyBytes + REPLY_HEADER_BYTES, gate);
+            : new Gate(Tls.contextOrNull(builder.tls), null, Authorizer.ALL_GROUPS);
+    this.channels = new SharedChannels(builder.maxReplyBytes + REPLY_HEADER_BYTES, gate);
+    this.context =
+        new GrpcClientConnection.Context(
+            channels, gate, timer, builder.maxReplyBytes, builder.queueBytes, connections::remove);
     gate.open();
     if (gate.isLoopbackOnly()) {
       GuardedLog.of(GrpcClientTransport.class).warn(null, LoopbackPolicy.WARNING);
@@ -85,7 +85,7 @@ public final class GrpcClientTransport implements ClientTransport {
       String authorization = Gate.BEARER + token.get();
       // gRPC drops an invalid header and logs its value, which would disclose the token.
       if (authorization.chars().anyMatch(c -> c < ' ' || c > '~')) {
-        after(0, () -> listener.closed(INVALID_TOKEN));
+        timer.after(0, () -> listener.closed(INVALID_TOKEN));
         return new Unopened();
       }
       headers.put(Gate.AUTHORIZATION, authorization);
@@ -94,11 +94,11 @@ public final class GrpcClientTransport implements ClientTransport {
     try {
       line = channels.join(address);
     } catch (SharedChannels.Paused paused) {
-      after(
+      timer.after(
           0, () -> listener.closed(address + " is not dialled again yet: " + paused.getMessage()));
       return new Unopened();
     }
-    GrpcClientConnection connection = new GrpcClientConnection(this, address, listener, line);
+    GrpcClientConnection connection = new GrpcClientConnection(context, address, listener, line);
     connections.add(connection);
     connection.dial(headers);
     if (closed) {
@@ -136,28 +136,8 @@ public final class GrpcClientTransport implements ClientTransport {
     }
   }
 
-  Gate gate() {
-    return gate;
-  }
-
   SharedChannels channels() {
     return channels;
-  }
-
-  int maxReplyBytes() {
-    return maxReplyBytes;
-  }
-
-  long queueBytes() {
-    return queueBytes;
-  }
-
-  void after(long nanos, Runnable task) {
-    timer.after(nanos, task);
-  }
-
-  void over(GrpcClientConnection connection) {
-    connections.remove(connection);
   }
 
   @Override
@@ -233,7 +213,7 @@ public final class GrpcClientTransport implements ClientTransport {
       problems.unless(
           tls != null || token == null,
           "tls=null, and a token is set: it would be sent in plaintext, so set tls");
-      Gate.rejectConflictingModes(tls, plaintext, problems);
+      Gate.rejectConflictingModes(Tls.contextOrNull(tls), plaintext, problems);
       problems.throwIfAny();
       return new GrpcClientTransport(this);
     }

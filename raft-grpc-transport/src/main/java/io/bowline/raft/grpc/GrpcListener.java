@@ -42,7 +42,7 @@ final class GrpcListener {
   static GrpcListener open(HostPort listen, PeerContext context, AdminService admin)
       throws IOException {
     context.gate.requireOwn(context.local);
-    Doorman doorman = new Doorman(context.gate, context.lobby);
+    StreamAdmission admission = context.admission;
     HealthStatusManager health = new HealthStatusManager();
     Server server =
         NettyServerBuilder.forAddress(
@@ -60,12 +60,12 @@ final class GrpcListener {
             .keepAliveTime(Channels.KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(Channels.KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .addTransportFilter(NettyGuard.attributes())
-            .addStreamTracerFactory(Doorman.faults())
-            .addService(peers(context, doorman))
-            .addService(ClientService.define(context, doorman))
-            .addService(admin.define(context, doorman))
+            .addStreamTracerFactory(StreamAdmission.malformedStreamTracers())
+            .addService(peers(context, admission))
+            .addService(ClientService.define(context, admission))
+            .addService(admin.define(context, admission))
             .addService(
-                ServerInterceptors.intercept(health.getHealthService(), new HealthGuard(doorman)))
+                ServerInterceptors.intercept(health.getHealthService(), new HealthGuard(admission)))
             .build();
     try {
       server.start();
@@ -78,7 +78,7 @@ final class GrpcListener {
 
   private static ServerChannel listening(PeerContext context) {
     ServerChannel channel = context.loops.listening();
-    channel.pipeline().addLast(new NettyAcceptor(context.gate, context.lobby, context.loops));
+    channel.pipeline().addLast(new NettyAcceptor(context.gate, context.admission, context.loops));
     return channel;
   }
 
@@ -110,12 +110,12 @@ final class GrpcListener {
     return refused;
   }
 
-  private static ServerServiceDefinition peers(PeerContext context, Doorman doorman) {
+  private static ServerServiceDefinition peers(PeerContext context, StreamAdmission admission) {
     ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(Methods.PEER);
     for (ConnectionKind kind : ConnectionKind.values()) {
       service.addMethod(
           Methods.served(Methods.PEER, kind.rpc()),
-          doorman.before(
+          admission.guard(
               Gate.Door.PEER,
               (call, headers, inbound) -> PeerEndpoint.serve(context, kind, call, inbound)));
     }

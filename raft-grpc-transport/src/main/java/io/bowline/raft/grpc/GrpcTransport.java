@@ -265,8 +265,8 @@ public final class GrpcTransport implements Transport {
     }
   }
 
-  Lobby lobby() {
-    return started().lobby;
+  StreamAdmission admission() {
+    return started().admission;
   }
 
   private GrpcListener listening() {
@@ -424,7 +424,7 @@ public final class GrpcTransport implements Transport {
           tls != null || (authenticator == null && authorizer == null),
           "tls=null, and an authenticator or an authorizer is set: without TLS anybody may speak as a member, so set tls");
       problems.given("budget", budget, "give TransportBudget.defaults()");
-      Gate.rejectConflictingModes(tls, plaintext, problems);
+      Gate.rejectConflictingModes(Tls.contextOrNull(tls), plaintext, problems);
       boolean loopbackOnly = tls == null && !plaintext;
       if (loopbackOnly) {
         LoopbackPolicy.check("listen", own, problems);
@@ -435,7 +435,9 @@ public final class GrpcTransport implements Transport {
           loopbackOnly
               ? Gate.loopbackOnly()
               : new Gate(
-                  tls, authenticator, authorizer == null ? Authorizer.ALL_GROUPS : authorizer);
+                  Tls.contextOrNull(tls),
+                  authenticator,
+                  authorizer == null ? Authorizer.ALL_GROUPS : authorizer);
       TransportLimits limits = TransportLimits.defaults().with(controlBytes, entriesBytes, budget);
       Scheduler timer = scheduler == null ? new Timer("bowline-grpc-timer") : scheduler;
       return new GrpcTransport(Objects.requireNonNull(own), advertised, limits, gate, timer);

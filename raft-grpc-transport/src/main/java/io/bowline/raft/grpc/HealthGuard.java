@@ -17,11 +17,11 @@ final class HealthGuard implements ServerInterceptor {
   static final int MOST_WATCHES = 1_024;
   private static final int MOST_BYTES = 256;
 
-  private final Doorman doorman;
+  private final StreamAdmission admission;
   private final AtomicInteger open = new AtomicInteger();
 
-  HealthGuard(Doorman doorman) {
-    this.doorman = doorman;
+  HealthGuard(StreamAdmission admission) {
+    this.admission = admission;
   }
 
   @Override
@@ -29,11 +29,11 @@ final class HealthGuard implements ServerInterceptor {
       ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> health) {
     boolean watches = !call.getMethodDescriptor().getType().serverSendsOneMessage();
     if (watches && open.get() >= MOST_WATCHES) {
-      return doorman.turnAway(
+      return admission.reject(
           call, Gate.Door.HEALTH, Status.ABORTED, "there are " + MOST_WATCHES + " watches");
     }
-    return doorman
-        .<A, B>before(
+    return admission
+        .<A, B>guard(
             Gate.Door.HEALTH,
             (let, same, inbound) ->
                 new Guarded<>(health.startCall(let, same), inbound, watches ? 1 : 0))

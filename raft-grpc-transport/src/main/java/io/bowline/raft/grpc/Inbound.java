@@ -46,14 +46,14 @@ final class Inbound {
   void received(long bytes) {
     if (!released) {
       received += bytes;
-      visit.holdings().received(bytes);
+      visit.account().addReceived(bytes);
     }
   }
 
   /** gRPC has handed over a message of that length. */
   void taken(int length) {
     received(-(length + PREFIX_BYTES));
-    visit.holdings().moved();
+    visit.account().recordProgress();
   }
 
   /** Its service keeps so much of what came, in place of what it said before. */

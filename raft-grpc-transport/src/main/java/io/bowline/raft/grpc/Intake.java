@@ -24,7 +24,7 @@ final class Intake {
   private static final long REFUSED_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final Inbound inbound;
-  private final Room room;
+  private final ResourcePool pool;
   private final TransportLimits limits;
   private final Consumer<List<ClientRequest>> host;
   private final Runnable read;
@@ -49,7 +49,7 @@ final class Intake {
       Runnable read,
       LongSupplier replyBytes) {
     this.inbound = inbound;
-    this.room = inbound.visit.lobby.clients;
+    this.pool = inbound.visit.admission.clients;
     this.limits = limits;
     this.host = host;
     this.read = read;
@@ -71,7 +71,7 @@ final class Intake {
    * A client of ours opens one session on its stream: who asks for more than may wait is no client.
    */
   private void pace(int openings) {
-    long wait = inbound.visit.lobby.origins.openings(inbound.visit.origin(), openings);
+    long wait = inbound.visit.admission.origins.openings(inbound.visit.origin(), openings);
     if (wait == 0) {
       goOn();
     } else if (wait == Origins.OPENINGS_AHEAD_NANOS && openings > 1) {
@@ -100,7 +100,7 @@ final class Intake {
       }
       List<ClientRequest> now = count == waiting.size() ? waiting : waiting.subList(0, count);
       waiting = count == waiting.size() ? List.of() : waiting.subList(count, waiting.size());
-      inbound.visit.holdings().moved();
+      inbound.visit.account().recordProgress();
       host.accept(now);
     }
     inbound.keeps(0);
@@ -120,13 +120,13 @@ final class Intake {
   }
 
   private int share() {
-    return Math.min(limits.clientRequests(), room.requestShare());
+    return Math.min(limits.clientRequests(), pool.requestShare());
   }
 
   private void count(int more) {
     int change = Integer.signum(open + more) - Integer.signum(open);
     if (change != 0) {
-      room.busy.addAndGet(change);
+      pool.addBusyStreams(change);
     }
     open += more;
   }

@@ -21,13 +21,13 @@ final class NettyAcceptor extends ChannelInboundHandlerAdapter {
   private static final long FAILED_PAUSE_MILLIS = 100;
 
   private final Gate gate;
-  private final Lobby lobby;
+  private final StreamAdmission admission;
   private final NettyLoops loops;
   private int refusals;
 
-  NettyAcceptor(Gate gate, Lobby lobby, NettyLoops loops) {
+  NettyAcceptor(Gate gate, StreamAdmission admission, NettyLoops loops) {
     this.gate = gate;
-    this.lobby = lobby;
+    this.admission = admission;
     this.loops = loops;
   }
 
@@ -39,16 +39,16 @@ final class NettyAcceptor extends ChannelInboundHandlerAdapter {
             ? Origins.name(at.getAddress())
             : "nowhere";
     try {
-      Origins.Token token = lobby.origins.admit(address);
+      Origins.Token token = admission.origins.admit(address);
       SSLEngine engine = gate.answering();
-      NettyGuard guard = new NettyGuard(connection, gate, lobby, token, engine);
+      NettyGuard guard = new NettyGuard(connection, gate, admission, token, engine);
       if (engine != null) {
         connection.pipeline().addLast(guard.pace(), new SslHandler(engine, loops.handshakes));
       }
       connection.pipeline().addLast(guard);
     } catch (Gate.Refused | RuntimeException refused) {
       connection.unsafe().closeForcibly(); // it has no thread yet
-      lobby.warnings.warnInSum("refused a connection", address, Bounds.text(refused));
+      admission.warnings.warnInSum("refused a connection", address, Bounds.text(refused));
       if (++refusals % REFUSALS == 0) {
         pause(context, PAUSE_MILLIS);
       }
@@ -60,7 +60,7 @@ final class NettyAcceptor extends ChannelInboundHandlerAdapter {
   /** Such as that no descriptor is left. */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    lobby.warnings.warnInSum("no connection is accepted", Bounds.text(cause));
+    admission.warnings.warnInSum("no connection is accepted", Bounds.text(cause));
     pause(context, FAILED_PAUSE_MILLIS);
   }
 

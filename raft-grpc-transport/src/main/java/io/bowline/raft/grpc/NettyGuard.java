@@ -57,11 +57,15 @@ final class NettyGuard extends ChannelDuplexHandler implements Visit.Wire {
   private @Nullable Long openingSince;
 
   NettyGuard(
-      Channel channel, Gate gate, Lobby lobby, Origins.Token token, @Nullable SSLEngine engine) {
+      Channel channel,
+      Gate gate,
+      StreamAdmission admission,
+      Origins.Token token,
+      @Nullable SSLEngine engine) {
     this.channel = channel;
     this.gate = gate;
     this.engine = engine;
-    this.visit = new Visit(lobby, token, this);
+    this.visit = new Visit(admission, token, this);
   }
 
   /** Gives each call its visit, and its session of TLS. */
@@ -221,7 +225,7 @@ final class NettyGuard extends ChannelDuplexHandler implements Visit.Wire {
     if (event instanceof SslHandshakeCompletionEvent end
         && end.cause() != null
         && !visit.isClosed()) {
-      visit.lobby.warnings.warnInSum(
+      visit.admission.warnings.warnInSum(
           "a connection ended in its handshake of TLS",
           visit.origin().name,
           gate.failedHandshake(end.cause()));

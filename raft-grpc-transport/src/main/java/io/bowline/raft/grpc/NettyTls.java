@@ -20,7 +20,7 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
 /**
- * A {@link Tls} as gRPC takes it: {@code io.grpc} alone cannot ask for TLS 1.3 and the JDK's
+ * A {@link TlsContext} as gRPC takes it: {@code io.grpc} alone cannot ask for TLS 1.3 and the JDK's
  * provider.
  */
 final class NettyTls {
@@ -29,13 +29,13 @@ final class NettyTls {
 
   private NettyTls() {}
 
-  static ChannelCredentials dialling(Tls tls) {
+  static ChannelCredentials dialling(TlsContext tls) {
     return NettySslContextChannelCredentials.create(context(tls));
   }
 
   /** {@code takesTokens}: who has no certificate gets as far as a stream. */
-  static SSLEngine answering(Tls tls, boolean takesTokens) {
-    SSLEngine engine = tls.context().createSSLEngine();
+  static SSLEngine answering(TlsContext tls, boolean takesTokens) {
+    SSLEngine engine = tls.sslContext().createSSLEngine();
     SSLParameters wanted =
         new SSLParameters(CIPHERS.toArray(String[]::new), new String[] {"TLSv1.3"});
     wanted.setApplicationProtocols(new String[] {"h2"});
@@ -50,14 +50,15 @@ final class NettyTls {
   }
 
   @SuppressWarnings("deprecation") // the one way to give netty a context of one's own
-  private static SslContext context(Tls tls) {
+  private static SslContext context(TlsContext tls) {
     ApplicationProtocolConfig http2 =
         new ApplicationProtocolConfig(
             ApplicationProtocolConfig.Protocol.ALPN,
             ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
             ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
             "h2");
-    SSLContext newest = new SSLContext(new Newest(tls), tls.context().getProvider(), "TLSv1.3") {};
+    SSLContext newest =
+        new SSLContext(new Newest(tls), tls.sslContext().getProvider(), "TLSv1.3") {};
     return new JdkSslContext(
         newest,
         true,
@@ -71,9 +72,9 @@ final class NettyTls {
 
   /** Each connection is of the files as they are then, and resumes no session of older ones. */
   private static final class Newest extends SSLContextSpi {
-    private final Tls tls;
+    private final TlsContext tls;
 
-    Newest(Tls tls) {
+    Newest(TlsContext tls) {
       this.tls = tls;
     }
 
@@ -84,32 +85,32 @@ final class NettyTls {
 
     @Override
     protected SSLEngine engineCreateSSLEngine() {
-      return tls.context().createSSLEngine();
+      return tls.sslContext().createSSLEngine();
     }
 
     @Override
     protected SSLEngine engineCreateSSLEngine(String host, int port) {
-      return tls.context().createSSLEngine(host, port);
+      return tls.sslContext().createSSLEngine(host, port);
     }
 
     @Override
     protected SSLSocketFactory engineGetSocketFactory() {
-      return tls.context().getSocketFactory();
+      return tls.sslContext().getSocketFactory();
     }
 
     @Override
     protected SSLServerSocketFactory engineGetServerSocketFactory() {
-      return tls.context().getServerSocketFactory();
+      return tls.sslContext().getServerSocketFactory();
     }
 
     @Override
     protected SSLSessionContext engineGetServerSessionContext() {
-      return tls.context().getServerSessionContext();
+      return tls.sslContext().getServerSessionContext();
     }
 
     @Override
     protected SSLSessionContext engineGetClientSessionContext() {
-      return tls.context().getClientSessionContext();
+      return tls.sslContext().getClientSessionContext();
     }
   }
 }

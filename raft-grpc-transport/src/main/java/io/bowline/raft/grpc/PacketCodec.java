@@ -181,7 +181,7 @@ final class PacketCodec {
   }
 
   private static Packet said(PeerPacket in, GroupWord word) throws IOException {
-    if (in.getGroup() <= 0 || in.getGroup() > PeerStream.MAX_GROUPS) {
+    if (in.getGroup() <= 0 || in.getGroup() > Bounds.MAX_GROUPS) {
       throw new IOException("a group of number " + Integer.toUnsignedString(in.getGroup()));
     }
     return new Packet.Said(in.getGroup(), word);

@@ -26,7 +26,7 @@ final class PeerContext {
   final TransportLimits limits;
   final RepeatedWarnings warnings;
   final Gate gate;
-  final Lobby lobby;
+  final StreamAdmission admission;
   final NettyLoops loops;
   final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
   final Map<Route, StreamLink> routes = new ConcurrentHashMap<>();
@@ -56,8 +56,7 @@ final class PeerContext {
     this.limits = limits;
     this.warnings = warnings;
     this.gate = gate;
-    this.lobby =
-        new Lobby(limits.budget().withinDescriptors(), gate.isPlaintext(), warnings, timer);
+    this.admission = new StreamAdmission(limits.budget(), gate, warnings, timer);
     this.loops = new NettyLoops(warnings);
     this.timer = timer;
     this.seen = seen;

@@ -100,8 +100,8 @@ final class PeerEndpoint extends PeerStream {
     GroupWord word = said.word();
     GroupId group = word.group();
     if (word instanceof GroupWord.Hello hello) {
-      if (links.size() >= MAX_GROUPS && !links.containsKey(group)) {
-        throw new IOException("over " + MAX_GROUPS + " groups on one stream");
+      if (links.size() >= Bounds.MAX_GROUPS && !links.containsKey(group)) {
+        throw new IOException("over " + Bounds.MAX_GROUPS + " groups on one stream");
       }
       if (links.size() >= MOST_UNSERVED + context.groups.size() && isOutsider()) {
         String flood = "hellos for over " + MOST_UNSERVED + " groups that are not served here";
@@ -193,8 +193,9 @@ final class PeerEndpoint extends PeerStream {
         () -> call.close(Status.FAILED_PRECONDITION.withDescription(reason), new Metadata());
     outbox.finish(close);
     context.after(
-        DialAttempt.GRACE_NANOS, outbox::drop); // a peer that does not read is not waited for
-    context.after(DialAttempt.GRACE_NANOS, outbox::drain);
+        TransportLimits.CLOSE_GRACE_NANOS,
+        outbox::drop); // a peer that does not read is not waited for
+    context.after(TransportLimits.CLOSE_GRACE_NANOS, outbox::drain);
   }
 
   @Override

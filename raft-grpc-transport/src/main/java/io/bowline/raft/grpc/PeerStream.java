@@ -22,9 +22,6 @@ import org.jspecify.annotations.Nullable;
  * nobody who holds another lock; what the handler calls back never takes it.
  */
 abstract class PeerStream implements Outbox.Exit<Packet> {
-  /** More groups on one stream are a fault of the other side. */
-  static final int MAX_GROUPS = 1 << 16;
-
   /** Of handshakes, as the outbox counts them: a word for each of 32,768 groups. */
   private static final long MOST_SAID_BYTES = 32L << 20;
 

@@ -1,8 +1,6 @@
 package io.bowline.raft.grpc;
 
-import com.sun.management.UnixOperatingSystemMXBean;
 import io.bowline.raft.model.Problems;
-import java.lang.management.ManagementFactory;
 
 /**
  * The most that all clients of a host may hold together (docs/operations/security.md). Peers and
@@ -32,22 +30,5 @@ public record TransportBudget(int connections, int streams, int requests, long b
   /** 4,096 connections, 16,384 streams, 32,768 requests, 96 MiB. */
   public static TransportBudget defaults() {
     return new TransportBudget(4_096, 16_384, 32_768, 96L << 20);
-  }
-
-  /** So that the log can still open a file. */
-  TransportBudget withinDescriptors() {
-    return new TransportBudget(
-        (int) Math.max(4, Math.min(connections, descriptors() / 4)), streams, requests, bytes);
-  }
-
-  private static long descriptors() {
-    try {
-      return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-              && unix.getMaxFileDescriptorCount() > 0
-          ? unix.getMaxFileDescriptorCount()
-          : Long.MAX_VALUE;
-    } catch (LinkageError withoutJdkManagement) {
-      return Long.MAX_VALUE;
-    }
   }
 }

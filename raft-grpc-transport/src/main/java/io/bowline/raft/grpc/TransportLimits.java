@@ -1,5 +1,7 @@
 package io.bowline.raft.grpc;
 
+import java.util.concurrent.TimeUnit;
+
 /**
  * The bounds on what waits in a transport, in bytes.
  *
@@ -17,6 +19,9 @@ record TransportLimits(
     TransportBudget budget) {
   /** Small messages that wait for a stream leave together, up to so many bytes. */
   static final int BATCH_BYTES = 64 << 10;
+
+  /** Time that a gracefully closing stream has to send its remaining messages. */
+  static final long CLOSE_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   static TransportLimits defaults() {
     return new TransportLimits(256 << 10, 16 << 20, 16 << 20, 16_384, TransportBudget.defaults());

@@ -42,14 +42,14 @@ final class Visit {
     void close();
   }
 
-  final Lobby lobby;
+  final StreamAdmission admission;
   final Wire wire;
   final FrameMeter frames = new FrameMeter(System::nanoTime);
   private final Origins.Token token;
   private final Map<Integer, Inbound> streams = new HashMap<>();
   private final Set<Inbound> silent = new LinkedHashSet<>();
-  private @Nullable Room room;
-  private volatile @Nullable Holdings holdings;
+  private @Nullable ResourcePool pool;
+  private volatile @Nullable ConnectionAccount account;
   private Runnable cancelEnd = () -> {};
   private int opening;
   private int streamsBeforeHello;
@@ -59,8 +59,8 @@ final class Visit {
   private boolean closed;
   private Instant trustedUntil = Instant.MAX;
 
-  Visit(Lobby lobby, Origins.Token token, Wire wire) {
-    this.lobby = lobby;
+  Visit(StreamAdmission admission, Origins.Token token, Wire wire) {
+    this.admission = admission;
     this.token = token;
     this.wire = wire;
   }
@@ -70,8 +70,8 @@ final class Visit {
   }
 
   /** From its first stream on. Any thread. */
-  Holdings holdings() {
-    return Objects.requireNonNull(holdings);
+  ConnectionAccount account() {
+    return Objects.requireNonNull(account);
   }
 
   boolean isClosed() {
@@ -118,20 +118,20 @@ final class Visit {
    * it has five seconds to end a message.
    */
   boolean hoards() {
-    return room == lobby.clients
-        && holdings().receivedBytes() > HOARD_BYTES
-        && lobby.clients.received.get() <= lobby.budget.bytes();
+    return pool == admission.clients
+        && account().receivedBytes() > HOARD_BYTES
+        && admission.clients.receivedBytes() <= admission.budget.bytes();
   }
 
   // ---- streams
 
   /** For the stream whose headers are being read; null if there is no room for it. */
-  @Nullable Inbound open(Room in, Caller caller) throws Gate.Refused {
-    if (room == null) {
-      room = in;
-      holdings = new Holdings(in, wire);
+  @Nullable Inbound open(ResourcePool in, Caller caller) throws Gate.Refused {
+    if (pool == null) {
+      pool = in;
+      account = new ConnectionAccount(in, wire, this::stalls);
     }
-    if (room != in) {
+    if (pool != in) {
       throw new Gate.Refused("clients need a connection of their own");
     } else if (silent.size() >= SILENT_STREAMS) {
       bar("over " + SILENT_STREAMS + " streams without a hello");
@@ -147,13 +147,13 @@ final class Visit {
     return stream;
   }
 
-  private boolean countStream(Room in) {
-    if (in == lobby.reserve) {
-      return streams.size() < RESERVE_STREAMS && in.streams(1);
-    } else if (!lobby.origins.streams(origin(), 1)) {
+  private boolean countStream(ResourcePool in) {
+    if (in == admission.reserve) {
+      return streams.size() < RESERVE_STREAMS && in.tryAddStream();
+    } else if (!admission.origins.streams(origin(), 1)) {
       return false;
-    } else if (!in.streams(1)) {
-      lobby.origins.streams(origin(), -1);
+    } else if (!in.tryAddStream()) {
+      admission.origins.streams(origin(), -1);
       return false;
     }
     return true;
@@ -182,13 +182,13 @@ final class Visit {
       frames.refund();
     }
     if (!greeted && !closed) {
-      lobby.origins.greeted(token);
+      admission.origins.greeted(token);
       cancelEnd.run();
-      greeted = enter(Objects.requireNonNull(room));
+      greeted = enter(Objects.requireNonNull(pool));
       if (!greeted) {
         close(
             "the budget of connections, "
-                + lobby.budget.connections()
+                + admission.budget.connections()
                 + " and a quarter for one address, is taken");
       } else if (!trustedUntil.equals(Instant.MAX)) {
         cancelEnd = wire.schedule(Certificates.nanosUntil(trustedUntil), this::expired);
@@ -197,11 +197,11 @@ final class Visit {
     return !closed;
   }
 
-  private boolean enter(Room in) {
-    if (!in.enter(this)) {
+  private boolean enter(ResourcePool in) {
+    if (!in.tryAddConnection(account())) {
       return false;
-    } else if (in == lobby.clients && !lobby.origins.connections(origin(), 1)) {
-      in.leave(this);
+    } else if (in == admission.clients && !admission.origins.connections(origin(), 1)) {
+      in.removeConnection(account());
       return false;
     }
     return true;
@@ -212,16 +212,16 @@ final class Visit {
     List.copyOf(streams.values())
         .forEach(
             stream -> stream.end("the certificate of this connection has expired: dial again"));
-    cancelEnd = wire.schedule(2 * DialAttempt.GRACE_NANOS, wire::close);
+    cancelEnd = wire.schedule(2 * TransportLimits.CLOSE_GRACE_NANOS, wire::close);
   }
 
   void ended(Inbound stream) {
     silent.remove(stream);
     if (streams.remove(stream.id, stream)) {
       stream.release();
-      Objects.requireNonNull(room).streams(-1);
-      if (room == lobby.clients) {
-        lobby.origins.streams(origin(), -1);
+      Objects.requireNonNull(pool).removeStream();
+      if (pool == admission.clients) {
+        admission.origins.streams(origin(), -1);
       }
     }
   }
@@ -230,7 +230,7 @@ final class Visit {
 
   /** A stream has ended on what cannot be read. Any thread. */
   void faulty() {
-    lobby.origins.faulty(origin());
+    admission.origins.faulty(origin());
     wire.execute(
         () -> {
           if (!frames.fault()) {
@@ -240,13 +240,13 @@ final class Visit {
   }
 
   /** It holds more than its share of a room that is full, and does not move. Any thread. */
-  void stalls() {
+  private void stalls() {
     wire.execute(
         () -> {
           String why =
               "it holds more than its share of the budget of bytes, and neither ends a message nor reads";
-          if (holdings().receivedBytes()
-              > lobby.budget.bytes()) { // no client of ours sends as much at once
+          if (account().receivedBytes()
+              > admission.budget.bytes()) { // no client of ours sends as much at once
             bar(why);
           } else {
             close(why);
@@ -256,7 +256,7 @@ final class Visit {
 
   /** A peer that is let in may come back at once: to err here would cost its group a member. */
   private void sendAway(String why) {
-    if (greeted && room == lobby.reserve) {
+    if (greeted && pool == admission.reserve) {
       close(why);
     } else {
       bar(why);
@@ -266,7 +266,7 @@ final class Visit {
   /** For what no mistake explains. */
   void bar(String why) {
     if (!closed) {
-      lobby.origins.bar(origin());
+      admission.origins.bar(origin());
       close(why + "; its address is barred for " + Origins.BARRED_SECONDS + " s");
     }
   }
@@ -274,7 +274,7 @@ final class Visit {
   void close(String why) {
     if (!closed) {
       closed = true;
-      lobby.warnings.warnInSum("closed a connection", origin().name, why);
+      admission.warnings.warnInSum("closed a connection", origin().name, why);
       wire.close();
     }
   }
@@ -285,9 +285,9 @@ final class Visit {
     cancelEnd.run();
     List.copyOf(streams.values()).forEach(this::ended);
     if (greeted) {
-      Objects.requireNonNull(room).leave(this);
-      if (room == lobby.clients) {
-        lobby.origins.connections(origin(), -1);
+      Objects.requireNonNull(pool).removeConnection(account());
+      if (pool == admission.clients) {
+        admission.origins.connections(origin(), -1);
       }
     }
   }

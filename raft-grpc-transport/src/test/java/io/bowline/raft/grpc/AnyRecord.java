@@ -88,7 +88,7 @@ final class AnyRecord {
           .map(ReadMode.AtMostOld::new);
     } else if (raw == Packet.Said.class) {
       return Combinators.combine(
-              Arbitraries.integers().between(1, PeerStream.MAX_GROUPS), any(GroupWord.class))
+              Arbitraries.integers().between(1, Bounds.MAX_GROUPS), any(GroupWord.class))
           .as((number, word) -> new Packet.Said(number, (GroupWord) word));
     } else if (raw == Message.AppendEntries.class) {
       return append();

@@ -1,18 +1,28 @@
 package io.bowline.raft.grpc;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.Arrays;
+import java.util.List;
 
 /** The arrows that leave this module: what ships is held, not what tests it. */
 @AnalyzeClasses(packages = "io.bowline.raft", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
   private static final String RAFT = "io.bowline.raft";
+  private static final String INTERNAL = RAFT + ".grpc.internal";
+
+  /** Each internal package may use only those before it. */
+  private static final List<String> PACKAGE_ORDER =
+      List.of("net", "wire", "tls", "limit", "peer", "client", "admin");
 
   @ArchTest
   static final ArchRule grpcUsesWhatEmbeddersUse =
@@ -88,6 +98,34 @@ class ArchitectureTest {
               RAFT + ".micrometer");
 
   @ArchTest
+  static void internalPackagesDependInOneDirection(JavaClasses classes) {
+    String[] packages =
+        PACKAGE_ORDER.stream().map(name -> INTERNAL + "." + name).toArray(String[]::new);
+    for (int i = 1; i < packages.length; i++) {
+      noClasses()
+          .that()
+          .resideInAnyPackage(Arrays.copyOf(packages, i))
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(packages[i])
+          .allowEmptyShould(true)
+          .check(classes);
+    }
+  }
+
+  /** Internal code may use the public value types and callbacks, but never the transports. */
+  @ArchTest
   static final ArchRule packagesHaveNoCycles =
-      slices().matching("io.bowline.(**)").should().beFreeOfCycles();
+      slices()
+          .matching("io.bowline.(**)")
+          .should()
+          .beFreeOfCycles()
+          .ignoreDependency(
+              resideInAPackage(INTERNAL + ".."),
+              belongToAnyOf(
+                  Authenticator.class,
+                  Authorizer.class,
+                  Caller.class,
+                  Restorer.class,
+                  TransportBudget.class));
 }

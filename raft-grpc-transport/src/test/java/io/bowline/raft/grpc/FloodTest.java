@@ -116,7 +116,7 @@ class FloodTest {
     assertThat(first.isClosedWithin(Duration.ofSeconds(9))).isTrue();
     assertThat(last.isClosedWithin(Duration.ofSeconds(9))).isTrue();
     assertThat(warnings.of("no hello within 5 s")).hasSize(1);
-    await().until(() -> node.transport.lobby().clients.streams() == 1);
+    await().until(() -> node.transport.admission().clients.streams() == 1);
   }
 
   @Test
@@ -130,7 +130,7 @@ class FloodTest {
     assertThat(flood.isClosedWithin(SOON)).isTrue();
     assertThat(stranger().isClosedWithin(SOON)).isTrue();
     awaitWarning("96 streams without a hello", "barred");
-    await().until(() -> node.transport.lobby().clients.streams() == 0);
+    await().until(() -> node.transport.admission().clients.streams() == 0);
   }
 
   @Test
@@ -141,7 +141,7 @@ class FloodTest {
     }
 
     awaitWarning("the budget of streams");
-    assertThat(node.transport.lobby().clients.streams()).isEqualTo(1_536);
+    assertThat(node.transport.admission().clients.streams()).isEqualTo(1_536);
   }
 
   @Test
@@ -155,7 +155,7 @@ class FloodTest {
     more.client();
 
     assertThat(more.isClosedWithin(SOON)).isTrue();
-    assertThat(node.transport.lobby().clients.connections()).isEqualTo(256);
+    assertThat(node.transport.admission().clients.connections()).isEqualTo(256);
   }
 
   @Test
@@ -202,7 +202,7 @@ class FloodTest {
     }
 
     awaitWarning("more openings of sessions", "barred");
-    await().until(() -> node.transport.lobby().clients.streams() == 0);
+    await().until(() -> node.transport.admission().clients.streams() == 0);
   }
 
   @Test
@@ -248,16 +248,16 @@ class FloodTest {
   @Test
   void messagesThatNeverEndAreBoundedInSum() throws Exception {
     RawConnection flood = stranger();
-    Room room = node.transport.lobby().clients;
+    ResourcePool pool = node.transport.admission().clients;
     CompletableFuture<Void> sent =
         CompletableFuture.runAsync(
             () -> IntStream.range(0, 400).forEach(i -> begin(flood, flood.client(), 30)));
 
-    await().atMost(Duration.ofSeconds(30)).until(() -> room.received.get() > 65 << 20);
+    await().atMost(Duration.ofSeconds(30)).until(() -> pool.receivedBytes() > 65 << 20);
     await()
         .atMost(Duration.ofSeconds(30))
-        .failFast(() -> room.received.get() > 67 << 20)
-        .until(() -> room.received.get() == 0);
+        .failFast(() -> pool.receivedBytes() > 67 << 20)
+        .until(() -> pool.receivedBytes() == 0);
     awaitWarning("neither ends a message nor reads");
     sent.get(20, TimeUnit.SECONDS);
   }
@@ -282,8 +282,8 @@ class FloodTest {
     List<ClientRequest> large =
         List.of(
             new ClientRequest.Query(1, TestHost.GROUP, 1_000_000, Payload.of(new byte[4 << 20])));
-    Room room = node.transport.lobby().clients;
-    room.received.addAndGet(64 << 20); // as if others held all but one MiB
+    ResourcePool pool = node.transport.admission().clients;
+    pool.addReceived(64 << 20); // as if others held all but one MiB
 
     streams.forEach(stream -> stream.send(large));
 
@@ -349,7 +349,7 @@ class FloodTest {
     node.holdAnswers = true;
     List<Told> shouters = Stream.generate(Told::new).limit(20).toList();
     shouters.forEach(told -> connect(told).send(queries(5_000)));
-    await().until(() -> node.transport.lobby().clients.busy.get() == 20);
+    await().until(() -> node.transport.admission().clients.busyStreams() == 20);
     long taken = node.requests.get();
 
     connect(new Told()).send(queries(1));
@@ -358,6 +358,6 @@ class FloodTest {
     assertThat(taken).as("each has had the share of its time").isLessThan(5_000);
     node.answerHeld();
     await().until(() -> shouters.stream().allMatch(told -> told.replies.size() == 5_000));
-    await().until(() -> node.transport.lobby().clients.received.get() == 0);
+    await().until(() -> node.transport.admission().clients.receivedBytes() == 0);
   }
 }

@@ -173,6 +173,7 @@ class StrangersTest {
         (SSLSocket)
             tls("test/client/shop")
                 .context()
+                .sslContext()
                 .getSocketFactory()
                 .createSocket(at.host(), at.port())) {
       socket.setEnabledProtocols(new String[] {"TLSv1.2"});
@@ -186,7 +187,7 @@ class StrangersTest {
    * certificate.
    */
   private String helloAsN2(TestHost node, Tls with) throws Exception {
-    Gate gate = new Gate(with, null, Authorizer.ALL_GROUPS);
+    Gate gate = new Gate(Tls.contextOrNull(with), null, Authorizer.ALL_GROUPS);
     ManagedChannel channel = Channels.open(node.transport.address(), 1 << 20, gate);
     open.add(channel::shutdownNow);
     ClientCall<Outgoing, byte[]> call =
@@ -331,7 +332,7 @@ class StrangersTest {
 
   @Test
   void bearerSchemeIsCaseInsensitive() throws Exception {
-    Gate gate = new Gate(tls("test/node/n1"), Optional::of, Authorizer.ALL_GROUPS);
+    Gate gate = new Gate(tls("test/node/n1").context(), Optional::of, Authorizer.ALL_GROUPS);
     Metadata headers = new Metadata();
     headers.put(Gate.AUTHORIZATION, "bearer shop");
 

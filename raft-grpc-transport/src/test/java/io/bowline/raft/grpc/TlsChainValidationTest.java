@@ -45,21 +45,21 @@ class TlsChainValidationTest {
   @EnumSource
   void reloadKeepsLastGoodFilesUntilDefectIsFixed(Defect defect) throws Exception {
     Tls tls = issueBy(root).tls();
-    SSLContext good = tls.context();
+    SSLContext good = tls.context().sslContext();
 
     issueWith(defect);
-    tls.reload();
-    tls.reload();
+    tls.context().reload();
+    tls.context().reload();
 
-    assertThat(tls.context()).isSameAs(good);
+    assertThat(tls.context().sslContext()).isSameAs(good);
     assertThat(warnings.of("reload rejected")).hasSize(1);
-    assertThat(tls.problems()).singleElement().asString().contains("reload rejected");
+    assertThat(tls.context().problems()).singleElement().asString().contains("reload rejected");
 
     issueBy(root.subordinate("intermediate", -1, 50));
-    tls.reload();
+    tls.context().reload();
 
-    assertThat(tls.context()).isNotSameAs(good);
-    assertThat(tls.problems()).isEmpty();
+    assertThat(tls.context().sslContext()).isNotSameAs(good);
+    assertThat(tls.context().problems()).isEmpty();
   }
 
   @ParameterizedTest
@@ -68,14 +68,14 @@ class TlsChainValidationTest {
     Tls tls = issueWith(defect).tls();
 
     assertThat(warnings.of("will reject the certificate of node 'n1'")).hasSize(1);
-    assertThat(tls.problems()).hasSize(1);
+    assertThat(tls.context().problems()).hasSize(1);
   }
 
   @Test
   void clientDoesNotNeedServerAuth() throws Exception {
     Held files = root.issueFor(KeyPurposeId.id_kp_clientAuth, directory, CLIENT).trusting(root);
 
-    assertThat(files.tls().problems()).isEmpty();
+    assertThat(files.tls().context().problems()).isEmpty();
   }
 
   @Test
@@ -84,7 +84,7 @@ class TlsChainValidationTest {
     Tls tls = clientCa.issue(directory, CLIENT).trusting(root).tls();
 
     clientCa.issue(directory, "EC", -1, 60, CLIENT);
-    tls.reload();
+    tls.context().reload();
 
     assertThat(tls.daysLeft()).isCloseTo(60, within(0.01));
   }
@@ -93,19 +93,24 @@ class TlsChainValidationTest {
   void pinnedCertificateIsValidOnlyForItsOwnIdentity() throws Exception {
     Authority pinned = root.subordinate("shop", -1, 30, CLIENT);
 
-    assertThat(pinned.asLeaf(directory).trusting(pinned).tls().problems()).isEmpty();
-    assertThat(leafOnly(pinned.issue(directory, NODE)).tls().problems())
+    assertThat(pinned.asLeaf(directory).trusting(pinned).tls().context().problems()).isEmpty();
+    assertThat(leafOnly(pinned.issue(directory, NODE)).tls().context().problems())
         .singleElement()
         .asString()
         .contains("an issuer carries a Bowline identity");
-    assertThat(new Authority("other").issueLookalike(directory, pinned, NODE).tls().problems())
+    assertThat(
+            new Authority("other")
+                .issueLookalike(directory, pinned, NODE)
+                .tls()
+                .context()
+                .problems())
         .hasSize(1);
   }
 
   @Test
   void expiryCoversIntermediateAndRoot() throws Exception {
     Tls tls = issueBy(root.subordinate("intermediate", -90, 2)).tls();
-    tls.reload();
+    tls.context().reload();
 
     assertThat(tls.daysLeft()).isCloseTo(2, within(0.01));
     assertThat(warnings.of("renew the certificate of 'CN=intermediate'")).hasSize(1);

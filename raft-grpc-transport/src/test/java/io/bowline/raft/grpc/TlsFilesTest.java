@@ -83,7 +83,7 @@ class TlsFilesTest {
   void newFilesAreTakenOnlyIfTheyFitHoldAndNameTheSameHolder() throws Exception {
     Tls tls = authority.issue(directory, "EC", -95, 5, N1).trusting(authority).tls();
     try (Warnings warnings = new Warnings(Tls.class)) {
-      Runnable unwatch = tls.watch();
+      Runnable unwatch = tls.context().watch();
       try {
         await().until(() -> !warnings.of("renew the certificate", "node 'n1'").isEmpty());
         authority.issue(directory, "EC", -1, 40, "bowline://test/node/n2");

@@ -101,7 +101,7 @@ class UnreadAnswersTest {
       await().until(() -> run.get() + refused() == 2_000);
       assertThat(run.get()).as("MiB, of 48 in the budget").isBetween(16, 52);
     }
-    await().until(() -> transport.lobby().clients.unsent.get() == 0);
+    await().until(() -> transport.admission().clients.unsentBytes() == 0);
   }
 
   private long refused() {

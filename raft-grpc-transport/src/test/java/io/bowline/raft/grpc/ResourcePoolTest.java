@@ -11,13 +11,17 @@ import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
 /** Who is read in a room that is over its budget of bytes; the test is the thread of all. */
-class RoomTest {
+class ResourcePoolTest {
   private static final long MIB = 1 << 20;
   private static final TransportBudget BUDGET = TransportBudget.defaults();
 
   private final Timer timer = new Timer("closed");
-  private final Lobby lobby =
-      new Lobby(BUDGET, true, new RepeatedWarnings(GuardedLog.of(RoomTest.class), () -> 0), timer);
+  private final StreamAdmission admission =
+      new StreamAdmission(
+          BUDGET,
+          new Gate(null, null, Authorizer.ALL_GROUPS),
+          new RepeatedWarnings(GuardedLog.of(ResourcePoolTest.class), () -> 0),
+          timer);
   private final Queue<Runnable> tasks = new ArrayDeque<>();
 
   /** A connection with one stream. */
@@ -27,9 +31,10 @@ class RoomTest {
     private long sent;
 
     Sender() throws Gate.Refused {
-      Visit visit = new Visit(lobby, lobby.origins.admit("127.0.0.1"), this);
+      Visit visit = new Visit(admission, admission.origins.admit("127.0.0.1"), this);
       stream =
-          Objects.requireNonNull(visit.open(lobby.clients, new Caller(Caller.Role.CLIENT, "c")));
+          Objects.requireNonNull(
+              visit.open(admission.clients, new Caller(Caller.Role.CLIENT, "c")));
       assertThat(stream.greeted()).isTrue();
     }
 
@@ -86,7 +91,8 @@ class RoomTest {
         sender ->
             sender.sendUpTo(
                 sender == all.get(0) || sender == all.get(1) ? message - MIB : 2 * MIB));
-    assertThat(lobby.clients.received.get()).isGreaterThan(BUDGET.bytes() + Bounds.INBOUND_BYTES);
+    assertThat(admission.clients.receivedBytes())
+        .isGreaterThan(BUDGET.bytes() + Bounds.INBOUND_BYTES);
 
     for (Sender sender : all) {
       sender.sendUpTo(message);
@@ -94,8 +100,8 @@ class RoomTest {
       sender.endMessage(message);
     }
 
-    assertThat(lobby.clients.received.get()).isZero();
-    assertThat(lobby.clients.lent.get()).isZero();
+    assertThat(admission.clients.receivedBytes()).isZero();
+    assertThat(admission.clients.lentBytes()).isZero();
   }
 
   @Test
@@ -110,7 +116,7 @@ class RoomTest {
       }
     }
 
-    assertThat(lobby.clients.received.get())
+    assertThat(admission.clients.receivedBytes())
         .isBetween(BUDGET.bytes(), BUDGET.bytes() + Bounds.INBOUND_BYTES + 2 * MIB);
   }
 }
