@@ -20,9 +20,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ApplyCursor implements Applier.Commands {
 
-  /** What is kept for a reply that no bytes could be made of; known by being this very object. */
-  static final Payload UNENCODABLE = Payload.of(new byte[0]);
-
   private final EntryBatch.Cursor entries;
   private final long firstIndex;
   private final @Nullable Proposal @Nullable [] owners;
@@ -171,16 +168,11 @@ final class ApplyCursor implements Applier.Commands {
   }
 
   private void duplicate(Proposal owner, SessionTable.Verdict.Duplicate before) {
-    if (isUnencodable(before.reply())) {
+    if (SessionTable.isUnencodable(before.reply())) {
       withoutReply(owner, before.index());
     } else {
       outcomes.committed(owner, before.index(), null, before.reply());
     }
-  }
-
-  @SuppressWarnings("ReferenceEquality") // another reply may be as empty
-  static boolean isUnencodable(@Nullable Payload encoded) {
-    return encoded == UNENCODABLE;
   }
 
   private void withoutReply(Proposal owner, long index) {
@@ -252,7 +244,7 @@ final class ApplyCursor implements Applier.Commands {
         throw error;
       }
       unencodable = e;
-      return UNENCODABLE;
+      return SessionTable.UNENCODABLE;
     }
   }
 
@@ -276,7 +268,7 @@ final class ApplyCursor implements Applier.Commands {
       if (owner == null || reply == null) {
         continue;
       }
-      if (owner.replies != null && isUnencodable(encodedOf[at])) {
+      if (owner.replies != null && SessionTable.isUnencodable(encodedOf[at])) {
         withoutReply(owner, firstIndex + at);
       } else {
         outcomes.committed(owner, firstIndex + at, reply, encodedOf[at]);

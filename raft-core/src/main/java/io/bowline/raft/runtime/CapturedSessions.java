@@ -88,7 +88,7 @@ final class CapturedSessions {
       out.write(one.name.getBytes(StandardCharsets.US_ASCII));
       for (Reply kept : replies) {
         Payload reply = kept.answered().reply();
-        int length = ApplyCursor.isUnencodable(reply) ? DID_NOT_ENCODE : reply.length();
+        int length = SessionTable.isUnencodable(reply) ? DID_NOT_ENCODE : reply.length();
         fields.clear().putLong(kept.sequence()).putLong(kept.answered().index()).putInt(length);
         out.write(fields.array(), 0, fields.position());
         reply.writeTo(out::write);
@@ -141,7 +141,7 @@ final class CapturedSessions {
       throw new IOException("reply " + sequence + " of a snapshot has " + length + " bytes");
     }
     if (length == DID_NOT_ENCODE) {
-      return new Reply(sequence, new Verdict.Duplicate(index, ApplyCursor.UNENCODABLE));
+      return new Reply(sequence, new Verdict.Duplicate(index, SessionTable.UNENCODABLE));
     }
     byte[] bytes = in.readNBytes(length);
     whole(bytes, bytes.length, length);

@@ -111,7 +111,7 @@ final class SessionRecords {
 
   private static byte[] encode(Verdict.Duplicate answered) {
     Payload reply = answered.reply();
-    boolean isUnencodable = ApplyCursor.isUnencodable(reply);
+    boolean isUnencodable = SessionTable.isUnencodable(reply);
     return little(12 + reply.length())
         .putLong(answered.index())
         .putInt(isUnencodable ? DID_NOT_ENCODE : reply.length())
@@ -198,7 +198,7 @@ final class SessionRecords {
           "a reply of " + length + " bytes is stored in " + in.remaining());
     }
     if (length == DID_NOT_ENCODE) {
-      return new Verdict.Duplicate(index, ApplyCursor.UNENCODABLE);
+      return new Verdict.Duplicate(index, SessionTable.UNENCODABLE);
     }
     byte[] bytes = new byte[length];
     in.get(bytes);

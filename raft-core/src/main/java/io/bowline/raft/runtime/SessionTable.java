@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * as it is kept, which is the same on every replica as long as its codec gives the same bytes.
  */
 final class SessionTable {
+  /** Stands in for a reply that the codec failed to encode. Compared by identity. */
+  static final Payload UNENCODABLE = Payload.of(new byte[0]);
+
   /** The table's word on a command before it is applied. */
   sealed interface Verdict {
     /** It was applied at {@code index} and answered so: not to be applied again. */
@@ -366,5 +369,10 @@ final class SessionTable {
       newest = null;
     }
     hash -= session.mark() + session.discardBelow(Long.MAX_VALUE);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // a real reply may be empty too
+  static boolean isUnencodable(@Nullable Payload reply) {
+    return reply == UNENCODABLE;
   }
 }

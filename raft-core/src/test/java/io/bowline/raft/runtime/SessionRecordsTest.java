@@ -97,7 +97,7 @@ class SessionRecordsTest {
 
   private static Payload reply(Random random) {
     return random.nextInt(9) == 0
-        ? ApplyCursor.UNENCODABLE
+        ? SessionTable.UNENCODABLE
         : Payload.of(new byte[random.nextInt(60)]);
   }
 }

@@ -273,7 +273,7 @@ class SessionTableTest {
   void aReplyThatDidNotEncodeIsStillKnownAfterARestore() throws Exception {
     open(5, 0);
     table.lookup(header(5, 1, 1), 0);
-    table.record(header(5, 1, 1), 6, ApplyCursor.UNENCODABLE);
+    table.record(header(5, 1, 1), 6, SessionTable.UNENCODABLE);
     apply(header(5, 2, 1), 7, new byte[0]);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     table.capture().writeTo(bytes);
@@ -285,11 +285,11 @@ class SessionTableTest {
     assertThat(restored.lookup(header(5, 1, 1), 0))
         .isInstanceOfSatisfying(
             Verdict.Duplicate.class,
-            kept -> assertThat(ApplyCursor.isUnencodable(kept.reply())).isTrue());
+            kept -> assertThat(SessionTable.isUnencodable(kept.reply())).isTrue());
     assertThat(restored.lookup(header(5, 2, 1), 0))
         .isInstanceOfSatisfying(
             Verdict.Duplicate.class,
-            kept -> assertThat(ApplyCursor.isUnencodable(kept.reply())).isFalse());
+            kept -> assertThat(SessionTable.isUnencodable(kept.reply())).isFalse());
   }
 
   private void open(long index, long timeNanos) {

@@ -120,7 +120,7 @@ class StoredStateTest {
     answer(first.sessions(), 1, 1, Payload.of(new byte[5]));
     store.store(
         first.after(OwnEntries.encode(new Effect.AppendOwn(1, new EntryId(11, 3), changed, 1))));
-    answer(first.sessions(), 2, 2, ApplyCursor.UNENCODABLE);
+    answer(first.sessions(), 2, 2, SessionTable.UNENCODABLE);
     answer(first.sessions(), 3, 2, Payload.of(new byte[] {1, 2}));
     store.store(first.after(Entries.batch(12, 3, 1, 1)));
 
