@@ -89,23 +89,22 @@ final class Commons implements Line {
 
   @Override
   public void tell(NodeId to, HostWord word) {
-    boolean wasInterrupted = Thread.currentThread().isInterrupted();
-    try {
-      if (to.equals(host.node())) {
-        Runnable unused =
-            host.environment().schedule(host.environment().nanoTime(), () -> told(to, word));
-      } else {
-        host.transport().sendHostMessage(to, WordForm.encode(word));
-      }
-      tellFails = false;
-    } catch (RuntimeException | Error e) { // words may be lost
-      if (!tellFails) {
-        LOG.about(host.node(), null).warn(e, "the transport threw: words to other hosts are lost");
-      }
-      tellFails = true;
-    } finally {
-      Foreign.clean(wasInterrupted);
+    Throwable failure =
+        Foreign.attempt(
+            () -> {
+              if (to.equals(host.node())) {
+                Runnable unused =
+                    host.environment()
+                        .schedule(host.environment().nanoTime(), () -> told(to, word));
+              } else {
+                host.transport().sendHostMessage(to, WordForm.encode(word));
+              }
+            });
+    if (failure != null && !tellFails) {
+      LOG.about(host.node(), null)
+          .warn(failure, "the transport threw: words to other hosts are lost");
     }
+    tellFails = failure != null;
   }
 
   void told(NodeId from, @Nullable HostWord word) {
@@ -129,13 +128,10 @@ final class Commons implements Line {
 
   /** Before the groups are closed. */
   void stop() {
-    boolean wasInterrupted = Thread.currentThread().isInterrupted();
-    try {
-      host.transport().leaving();
-    } catch (RuntimeException | Error e) { // not ours: the groups are closed all the same
-      LOG.about(host.node(), null).warn(e, "the transport threw: the call is lost");
-    } finally {
-      Foreign.clean(wasInterrupted); // or close would not wait for the groups
+    // Neither an exception nor an interrupt from the transport may keep the groups from closing.
+    Throwable failure = Foreign.attempt(host.transport()::leaving);
+    if (failure != null) {
+      LOG.about(host.node(), null).warn(failure, "the transport threw: the call is lost");
     }
     Balancing balancer = balancing;
     if (balancer != null) {

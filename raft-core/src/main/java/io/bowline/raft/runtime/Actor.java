@@ -138,12 +138,6 @@ abstract class Actor implements Runnable {
     return now == RETIRED || (now == ASLEEP && !hasWork());
   }
 
-  /** Whether a turn is under way. */
-  final boolean isInTurn() {
-    int now = state;
-    return now == IN_TURN || now == LAST_TURN;
-  }
-
   /** Takes what waits; leaves the rest to a next turn if it is much. */
   abstract void turn();
 

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.model.EntryBatch;
 import org.jspecify.annotations.Nullable;
 
@@ -16,11 +17,9 @@ final class ApplyWatch {
   private final Foreign foreign;
   private final GuardedLog log;
   private final boolean traces;
+  private final LogThrottle slowWarnings = new LogThrottle(TOLD_AGAIN_NANOS);
   private Activity applies = Activity.NONE;
   private long beganNanos;
-  private long toldNanos;
-  private boolean hasTold;
-  private long untold;
 
   ApplyWatch(NodeMetrics metrics, NodeWorld world, boolean traces) {
     this.traces = traces;
@@ -59,8 +58,8 @@ final class ApplyWatch {
 
   /** Once, and then once a minute with the number of those between. */
   private void slow(EntryBatch batch, long took, long nowNanos) {
-    if (hasTold && nowNanos - toldNanos < TOLD_AGAIN_NANOS) {
-      untold++;
+    long suppressed = slowWarnings.acquire(nowNanos);
+    if (suppressed == LogThrottle.SUPPRESSED) {
       return;
     }
     log.warn(
@@ -73,9 +72,6 @@ final class ApplyWatch {
             + batch.lastIndex()
             + ": all calls wait behind it; see docs/operations/stalled.md",
         "more",
-        untold == 0 ? null : untold);
-    hasTold = true;
-    toldNanos = nowNanos;
-    untold = 0;
+        suppressed == 0 ? null : suppressed);
   }
 }

@@ -37,12 +37,8 @@ final class Callbacks extends Actor implements Executor {
       implements Executor {
     @Override
     public void execute(Runnable turn) {
-      boolean interrupted = Thread.currentThread().isInterrupted();
-      try {
-        given.execute(turn);
-        Foreign.clean(interrupted);
-      } catch (Throwable e) {
-        Foreign.clean(interrupted);
+      Throwable e = Foreign.attempt(() -> given.execute(turn));
+      if (e != null) {
         foreign.tell("the callback executor refuses: its tasks run on threads of the host", e);
         environment.spareCallbacks().execute(turn);
       }

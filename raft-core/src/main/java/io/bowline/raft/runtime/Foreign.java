@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.logging.Subject;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The one rule for every call into code that is not ours: whatever it throws costs that one call,
@@ -20,15 +22,9 @@ public final class Foreign {
   private static final long TOLD_AGAIN_NANOS = 60_000_000_000L;
   private static final Set<String> CLEANED = ConcurrentHashMap.newKeySet();
 
-  /** When a sentence was told, and how often it could have been since. */
-  private static final class Told {
-    long nanos;
-    long since;
-  }
-
   private final NodeEnvironment environment;
   private final Subject subject;
-  private final Map<String, Told> told = new LinkedHashMap<>();
+  private final Map<String, LogThrottle> throttles = new LinkedHashMap<>();
   private volatile Consumer<Throwable> fatal = cause -> {};
 
   /** For one node. */
@@ -49,11 +45,24 @@ public final class Foreign {
 
   /** Calls; {@code seam} says in the log whose code it is. */
   public void call(String seam, Runnable code) {
+    Throwable failure = attempt(code);
+    if (failure != null) {
+      threw(seam, failure);
+    }
+  }
+
+  /**
+   * Runs user code and clears the interrupt flag if that code set it.
+   *
+   * @return the exception or error that the code threw, or null
+   */
+  public static @Nullable Throwable attempt(Runnable code) {
     boolean interrupted = Thread.currentThread().isInterrupted();
     try {
       code.run();
+      return null;
     } catch (Throwable e) {
-      threw(seam, e);
+      return e;
     } finally {
       clean(interrupted);
     }
@@ -77,19 +86,9 @@ public final class Foreign {
 
   /** How many were not told since the last line; below 0 if this one is not told either. */
   private synchronized long toTell(String sentence) {
-    long now = environment.nanoTime();
-    Told before = told.get(sentence);
-    if (before == null) {
-      before = new Told();
-      told.put(sentence, before);
-    } else if (now - before.nanos < TOLD_AGAIN_NANOS) {
-      before.since++;
-      return -1;
-    }
-    long more = before.since;
-    before.nanos = now;
-    before.since = 0;
-    return more;
+    return throttles
+        .computeIfAbsent(sentence, key -> new LogThrottle(TOLD_AGAIN_NANOS))
+        .acquire(environment.nanoTime());
   }
 
   /** Whether the process can be trusted no more: a stack that overflowed is whole again. */

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a node's handshakes and its bootstrap. It serializes the transport's events for {@link
- * Greeter}, performs the file writes and timers that the protocol asks for, and posts the results
- * to the core.
+ * HandshakeProtocol}, performs the file writes and timers that the protocol asks for, and posts the
+ * results to the core.
  *
  * <p>This stage owns the protocol and bootstrap state. It shares the Raft stage's executor but has
  * its own queue, so the two can run concurrently.
@@ -55,7 +55,7 @@ final class HandshakeStage extends Actor implements Handshakes {
   private final HaltHandler node;
   private final GuardedLog log;
   private final Executor background;
-  private final Greeter protocol;
+  private final HandshakeProtocol protocol;
   private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicInteger queuedMessages = new AtomicInteger();
 
@@ -106,7 +106,8 @@ final class HandshakeStage extends Actor implements Handshakes {
         new StartMemory(
             storage, background, this::post, peers::counts, e -> onWriteFailed("peers", e));
     this.protocol =
-        new Greeter(group, storage, bootstrap, bootIds, peers::counts, new ResultHandler());
+        new HandshakeProtocol(
+            group, storage, bootstrap, bootIds, peers::counts, new ResultHandler());
   }
 
   /** The core input that says which replica answers for an ID, or that none does. */
@@ -125,7 +126,7 @@ final class HandshakeStage extends Actor implements Handshakes {
     post(
         () -> {
           logBootstrapProgress();
-          protocol.act(bootstrap.start());
+          protocol.perform(bootstrap.start());
           publishStatus();
         });
   }
@@ -143,17 +144,17 @@ final class HandshakeStage extends Actor implements Handshakes {
 
   @Override
   public void opened(GroupLink link) {
-    post(() -> protocol.opened(link));
+    post(() -> protocol.onOpened(link));
   }
 
   @Override
   public void closed(GroupLink link) {
-    post(() -> protocol.closed(link));
+    post(() -> protocol.onClosed(link));
   }
 
   @Override
   public void refused(GroupLink link, String reason) {
-    post(() -> protocol.refused(link, reason));
+    post(() -> protocol.onRefused(link, reason));
   }
 
   @Override
@@ -166,17 +167,17 @@ final class HandshakeStage extends Actor implements Handshakes {
     post(
         () -> {
           queuedMessages.decrementAndGet();
-          protocol.said(link, message);
+          protocol.onMessage(link, message);
           receivedInIteration = true;
         });
   }
 
   void onMembershipChanged() {
-    post(protocol::membershipChanged);
+    post(protocol::onMembershipChanged);
   }
 
   void onMembershipCommitted(Membership membership) {
-    post(() -> protocol.committed(membership));
+    post(() -> protocol.onMembershipCommitted(membership));
   }
 
   private void post(Runnable task) {
@@ -243,7 +244,7 @@ final class HandshakeStage extends Actor implements Handshakes {
             storage.saveFounding(next);
             post(
                 () -> {
-                  protocol.act(bootstrap.written());
+                  protocol.perform(bootstrap.written());
                   publishStatus();
                 });
           } catch (StorageException e) {
@@ -275,16 +276,16 @@ final class HandshakeStage extends Actor implements Handshakes {
     }
   }
 
-  private final class ResultHandler implements Greeter.Listener {
+  private final class ResultHandler implements HandshakeProtocol.Listener {
     @Override
-    public void act(Act action) {
+    public void perform(Act action) {
       if (action instanceof Act.Write write) {
         saveBootstrapState(write.next());
       } else if (action instanceof Act.Completed completed) {
         cancelProgressLog.run();
         publishStatus();
         onBootstrapped.accept(completed.record());
-        protocol.founded();
+        protocol.onBootstrapped();
       } else if (action instanceof Act.StayOut out) {
         reportFailure(config.self(), out.reason());
       } else if (action instanceof Act.Twins twins) {
@@ -293,14 +294,14 @@ final class HandshakeStage extends Actor implements Handshakes {
         cancelBootstrapTimer =
             environment.schedule(
                 at.deadlineNanos(),
-                () -> post(() -> protocol.act(bootstrap.time(environment.nanoTime()))));
+                () -> post(() -> protocol.perform(bootstrap.time(environment.nanoTime()))));
       } else {
         throw new AssertionError("unhandled bootstrap action " + action);
       }
     }
 
     @Override
-    public void met(NodeId id, @Nullable DirectoryState replica) {
+    public void onIdentified(NodeId id, @Nullable DirectoryState replica) {
       if (diagnostics.recordReplica(id, replica == null ? null : replica.incarnation())) {
         String mismatch = diagnostics.describeMismatch(id, peers.membership());
         if (mismatch != null) {
@@ -313,12 +314,12 @@ final class HandshakeStage extends Actor implements Handshakes {
     }
 
     @Override
-    public void removed(long index) {
+    public void onRemoved(long index) {
       onRemoved.accept(index);
     }
 
     @Override
-    public void tooOld(NodeId witness, GroupWord.TooOld required) {
+    public void onTooOld(NodeId witness, GroupWord.TooOld required) {
       String subject = "the group, as " + witness + " says,";
       String unsupported =
           levels.lack(required.featureLevel(), required.applicationLevel(), subject);
@@ -328,7 +329,7 @@ final class HandshakeStage extends Actor implements Handshakes {
     }
 
     @Override
-    public void connected(Peer peer, boolean forEntries) {
+    public void onConnected(Peer peer, boolean forEntries) {
       if (forEntries) {
         diagnostics.clearFailures(peer.id());
       }
@@ -338,7 +339,7 @@ final class HandshakeStage extends Actor implements Handshakes {
     }
 
     @Override
-    public void isCopy(Peer witness, String reason) {
+    public void onRestoredCopy(Peer witness, String reason) {
       // Fencing is permanent, so only a current member's claim is trusted (identity 12).
       if (peers.counts(witness.incarnation())) {
         background.execute(() -> fenceAndHalt(reason));
@@ -348,7 +349,7 @@ final class HandshakeStage extends Actor implements Handshakes {
     }
 
     @Override
-    public void refused(NodeId peer, String reason) {
+    public void onFailure(NodeId peer, String reason) {
       reportFailure(peer, reason);
     }
   }

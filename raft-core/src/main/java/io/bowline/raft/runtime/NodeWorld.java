@@ -55,12 +55,8 @@ public final class NodeWorld implements NodeEnvironment {
 
     @Override
     public void execute(Runnable task) {
-      boolean interrupted = Thread.currentThread().isInterrupted();
-      try {
-        asked.execute(task);
-        Foreign.clean(interrupted);
-      } catch (Throwable e) {
-        Foreign.clean(interrupted);
+      Throwable e = Foreign.attempt(() -> asked.execute(task));
+      if (e != null) {
         foreign.tell(name + " refuses: it is asked again every 10 ms", e);
         schedule(nanoTime() + ASKED_AGAIN_NANOS, () -> execute(task));
       }

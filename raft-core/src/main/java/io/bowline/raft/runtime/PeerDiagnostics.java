@@ -5,6 +5,8 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.transport.DirectoryState;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +23,9 @@ final class PeerDiagnostics {
    * Unknown callers can claim any number of IDs, so the oldest failures beyond this are dropped.
    */
   static final int MAX_FAILED_PEERS = 4 * Membership.MAX_MEMBERS;
+
+  private static final String RESTORED_COPY =
+      ": it is a restored copy, which forgot what it promised; see docs/operations/copies.md";
 
   /** Two are kept because the reasons alternate when both sides reject the handshake. */
   private record RecentFailures(String latest, @Nullable String previous) {}
@@ -95,5 +100,32 @@ final class PeerDiagnostics {
         + " cannot be reached at "
         + member.address()
         + (failure == null ? "" : " (" + failure + ")");
+  }
+
+  /** Describes a peer whose boot ID cannot follow the one last seen from it. */
+  static String describeRestoredPeer(NodeId peer, DirectoryState remote, @Nullable StartPair seen) {
+    return "node "
+        + peer
+        + " at "
+        + remote.address()
+        + " started as "
+        + remote.start()
+        + " of a directory that was seen as "
+        + seen
+        + RESTORED_COPY;
+  }
+
+  /** Describes a boot ID that a peer remembers but this replica's history lacks. */
+  static String describeRestoredSelf(
+      NodeId peer, DirectoryState remote, StartPair remembered, StartPair now) {
+    return peer
+        + " at "
+        + remote.address()
+        + " remembers "
+        + remembered
+        + " of this directory, which its file does not hold (now it is "
+        + now
+        + ")"
+        + RESTORED_COPY;
   }
 }

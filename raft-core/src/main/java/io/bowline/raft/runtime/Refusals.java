@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.model.RaftEvent;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
@@ -38,12 +39,12 @@ public final class Refusals {
 
   // Of the raft stage.
   private final long[] measured = new long[KINDS.size()];
-  private final long[] toldNanos = new long[KINDS.size()];
+  private final LogThrottle[] throttles = new LogThrottle[KINDS.size()];
 
   Refusals(EventFeed events, LongSupplier clock) {
     this.events = events;
     this.clock = clock;
-    Arrays.fill(toldNanos, clock.getAsLong() - TOLD_AGAIN_NANOS);
+    Arrays.setAll(throttles, kind -> new LogThrottle(TOLD_AGAIN_NANOS));
   }
 
   /** One more. */
@@ -82,8 +83,8 @@ public final class Refusals {
   }
 
   private void tell(int kind) {
-    if (events.isFollowed() && clock.getAsLong() - toldNanos[kind] >= TOLD_AGAIN_NANOS) {
-      toldNanos[kind] = clock.getAsLong();
+    if (events.isFollowed()
+        && throttles[kind].acquire(clock.getAsLong()) != LogThrottle.SUPPRESSED) {
       events.tell(
           RaftEvent.Kind.REFUSAL,
           String.valueOf(last.get(kind)).replace("[]", "")

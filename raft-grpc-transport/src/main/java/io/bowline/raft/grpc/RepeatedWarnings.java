@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.model.GroupId;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,11 +28,6 @@ final class RepeatedWarnings {
   private static final int LINES_OF_ADDRESS = 4;
   private static final int LINES_OF_PEERS = 60;
 
-  private static final class Seen {
-    private long loggedNanos;
-    private long suppressed;
-  }
-
   /** The lines of one event in this minute. */
   private static final class Minute {
     private final Set<String> reasons = new HashSet<>();
@@ -43,12 +39,12 @@ final class RepeatedWarnings {
   private final Map<String, Minute> minutes = new HashMap<>();
   private final GuardedLog log;
   private final LongSupplier nanoTime;
-  private final Map<String, Seen> seen =
+  private final Map<String, LogThrottle> seen =
       new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Seen> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<String, LogThrottle> eldest) {
           return size() > MAX_KINDS;
         }
       };
@@ -137,21 +133,10 @@ final class RepeatedWarnings {
   }
 
   private synchronized long toReport(String key) {
-    long now = nanoTime.getAsLong();
-    Seen before = seen.get(key);
-    if (before == null) {
-      Seen first = new Seen();
-      first.loggedNanos = now;
-      seen.put(key, first);
-      return 0;
-    }
-    if (now - before.loggedNanos < PAUSE_NANOS) {
-      before.suppressed++;
-      return -1;
-    }
-    long suppressed = before.suppressed;
-    before.loggedNanos = now;
-    before.suppressed = 0;
-    return suppressed + 1;
+    boolean first = !seen.containsKey(key);
+    long suppressed =
+        seen.computeIfAbsent(key, any -> new LogThrottle(PAUSE_NANOS))
+            .acquire(nanoTime.getAsLong());
+    return first || suppressed == LogThrottle.SUPPRESSED ? suppressed : suppressed + 1;
   }
 }

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The handshake of n1, which is complete, with n2, word for word. */
 @NullMarked
-class GreeterTest {
+class HandshakeProtocolTest {
   private static final GroupId GROUP = GroupId.of("g");
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
@@ -106,7 +106,7 @@ class GreeterTest {
   private final Link forEntries = new Link(true, true);
   private final Link fromThem = new Link(false, false);
   private Founder founder;
-  private Greeter greeter;
+  private HandshakeProtocol protocol;
   private Membership record;
 
   @BeforeEach
@@ -144,7 +144,8 @@ class GreeterTest {
             failure -> {
               throw new AssertionError(failure);
             });
-    greeter = new Greeter(GROUP, storage, founder, memory, any -> false, new Connections());
+    protocol =
+        new HandshakeProtocol(GROUP, storage, founder, memory, any -> false, new Connections());
   }
 
   @AfterEach
@@ -159,19 +160,19 @@ class GreeterTest {
 
   private final List<GroupWord> tooOld = new ArrayList<>();
 
-  private final class Connections implements Greeter.Listener {
+  private final class Connections implements HandshakeProtocol.Listener {
     @Override
-    public void removed(long index) {
+    public void onRemoved(long index) {
       removedAt.add(index);
     }
 
     @Override
-    public void tooOld(NodeId witness, GroupWord.TooOld word) {
+    public void onTooOld(NodeId witness, GroupWord.TooOld word) {
       tooOld.add(word);
     }
 
     @Override
-    public void met(NodeId id, @Nullable DirectoryState theirs) {
+    public void onIdentified(NodeId id, @Nullable DirectoryState theirs) {
       if (theirs == null) {
         joining.remove(id);
       } else {
@@ -180,22 +181,22 @@ class GreeterTest {
     }
 
     @Override
-    public void act(Act act) {}
+    public void perform(Act act) {}
 
     @Override
-    public void connected(Peer peer, boolean forEntries) {
+    public void onConnected(Peer peer, boolean forEntries) {
       if (forEntries) {
         connected.add(peer);
       }
     }
 
     @Override
-    public void isCopy(Peer witness, String reason) {
+    public void onRestoredCopy(Peer witness, String reason) {
       throw new AssertionError(reason);
     }
 
     @Override
-    public void refused(NodeId peer, String reason) {
+    public void onFailure(NodeId peer, String reason) {
       refusals.add(reason);
     }
   }
@@ -208,22 +209,22 @@ class GreeterTest {
 
   private void answer(Founding founding) {
     long number = forEntries.last().number();
-    greeter.said(forEntries, new GroupWord.Answer(GROUP, number, they(founding), null));
+    protocol.onMessage(forEntries, new GroupWord.Answer(GROUP, number, they(founding), null));
   }
 
   private void theyAreComplete() {
-    greeter.said(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.complete(record))));
+    protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.complete(record))));
   }
 
   @Test
   void fourWordsAdmitAPeerThatIsComplete() {
-    greeter.opened(forEntries);
+    protocol.onOpened(forEntries);
     answer(Founding.complete(record));
     assertThat(forEntries.last()).isInstanceOf(GroupWord.Confirm.class);
     assertThat(forEntries.admitted).isEmpty();
 
     long number = forEntries.last().number();
-    greeter.said(forEntries, new GroupWord.Confirmed(GROUP, number));
+    protocol.onMessage(forEntries, new GroupWord.Confirmed(GROUP, number));
 
     assertThat(forEntries.admitted).containsExactly(new Peer(N2, THEIRS));
     assertThat(connected).containsExactly(new Peer(N2, THEIRS));
@@ -231,7 +232,7 @@ class GreeterTest {
 
   @Test
   void whoAnsweredBeforeItWasCompleteIsGreetedAnewWhenItIs() {
-    greeter.opened(forEntries);
+    protocol.onOpened(forEntries);
     answer(Founding.written(record));
     assertThat(forEntries.said).hasSize(1);
 
@@ -244,7 +245,7 @@ class GreeterTest {
   void whoIsOfAnotherFoundingIsRefused() {
     Membership others = record.naming(N1, new Incarnation(9, 9));
 
-    greeter.said(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.complete(others))));
+    protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.complete(others))));
 
     assertThat(fromThem.refused).singleElement().asString().contains("founded apart");
     assertThat(refusals).isEqualTo(fromThem.refused);
@@ -254,7 +255,7 @@ class GreeterTest {
   @Test
   void whoHasDialledIsNeverGreeted() {
     Link earlier = new Link(false, true);
-    greeter.said(earlier, new GroupWord.Hello(GROUP, 1, they(Founding.written(record))));
+    protocol.onMessage(earlier, new GroupWord.Hello(GROUP, 1, they(Founding.written(record))));
 
     theyAreComplete();
 
@@ -264,7 +265,7 @@ class GreeterTest {
   /** Streams overtake each other: without a second hello nothing would ever be said there again. */
   @Test
   void anAnswerThatANewerHelloHasOvertakenIsAskedForAnew() {
-    greeter.opened(forEntries);
+    protocol.onOpened(forEntries);
     theyAreComplete();
     assertThat(forEntries.said).hasSize(1);
 
@@ -277,7 +278,7 @@ class GreeterTest {
 
   @Test
   void anAnswerOfSomebodyWhoIsNotCompleteYetIsNotAskedForAnewAtOnce() {
-    greeter.opened(forEntries);
+    protocol.onOpened(forEntries);
 
     answer(Founding.written(record));
 
@@ -286,22 +287,22 @@ class GreeterTest {
 
   private Link dialled(Founding founding) {
     Link control = new Link(true, false);
-    greeter.opened(control);
-    greeter.said(
+    protocol.onOpened(control);
+    protocol.onMessage(
         control, new GroupWord.Answer(GROUP, control.last().number(), they(founding), null));
     return control;
   }
 
   @Test
   void aDirectoryIsMetWhereItIsDialledUntilItsNewestStreamIsGone() {
-    greeter.said(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.FRESH)));
+    protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.FRESH)));
     assertThat(joining).as("who dials may be anywhere").isEmpty();
     Link older = dialled(Founding.FRESH);
     Link newer = dialled(Founding.complete(record)); // the entry that added it may be overwritten
 
-    greeter.closed(older);
+    protocol.onClosed(older);
     assertThat(joining).containsExactly(N2);
-    greeter.closed(newer);
+    protocol.onClosed(newer);
     assertThat(joining).isEmpty();
   }
 
@@ -310,7 +311,7 @@ class GreeterTest {
     theyAreComplete();
     GroupWord removed = new GroupWord.Removed(GROUP, 1, THEIRS, 9);
 
-    greeter.committed(
+    protocol.onMembershipCommitted(
         new Membership(
             record.members().subList(0, 1),
             record.settings(),
@@ -326,8 +327,8 @@ class GreeterTest {
   void aRemovalIsBelievedOfThisVeryDirectoryOnly() {
     Link control = dialled(Founding.complete(record));
 
-    greeter.said(control, new GroupWord.Removed(GROUP, 77, new Incarnation(7, 7), 8));
-    greeter.said(control, new GroupWord.Removed(GROUP, 77, founder.state().incarnation(), 9));
+    protocol.onMessage(control, new GroupWord.Removed(GROUP, 77, new Incarnation(7, 7), 8));
+    protocol.onMessage(control, new GroupWord.Removed(GROUP, 77, founder.state().incarnation(), 9));
 
     assertThat(removedAt).containsExactly(9L);
   }
@@ -336,10 +337,11 @@ class GreeterTest {
   void aMemberBelowACommittedLevelIsToldThenAndWheneverItDials() {
     theyAreComplete();
     GroupWord old = new GroupWord.TooOld(GROUP, 1, 1, 2);
-    greeter.committed(record);
+    protocol.onMembershipCommitted(record);
     assertThat(fromThem.said).hasSize(1);
 
-    greeter.committed(new Membership(record.members(), record.settings().withLevels(1, 2)));
+    protocol.onMembershipCommitted(
+        new Membership(record.members(), record.settings().withLevels(1, 2)));
     assertThat(fromThem.last()).isEqualTo(old);
     theyAreComplete();
 
@@ -351,7 +353,7 @@ class GreeterTest {
     for (Founding theirs : List.of(Founding.FRESH, Founding.complete(record))) {
       assertThat(tooOld).isEmpty();
       Link control = dialled(theirs);
-      greeter.said(control, new GroupWord.TooOld(GROUP, control.last().number(), 2, 1));
+      protocol.onMessage(control, new GroupWord.TooOld(GROUP, control.last().number(), 2, 1));
     }
 
     assertThat(tooOld).hasSize(1);
@@ -370,8 +372,8 @@ class GreeterTest {
   /** Says the dialler's two words on a new stream. */
   private Link dialsAs(StartPair start) {
     Link link = new Link(false, false);
-    greeter.said(link, new GroupWord.Hello(GROUP, 1, startedAs(start)));
-    greeter.said(link, new GroupWord.Confirm(GROUP, 1, null));
+    protocol.onMessage(link, new GroupWord.Hello(GROUP, 1, startedAs(start)));
+    protocol.onMessage(link, new GroupWord.Confirm(GROUP, 1, null));
     return link;
   }
 
@@ -388,22 +390,23 @@ class GreeterTest {
     assertThat(dialsAs(new StartPair(5, 55)).admitted).hasSize(1);
     DirectoryState copy = startedAs(new StartPair(counter, nonce));
 
-    greeter.said(fromThem, new GroupWord.Hello(GROUP, 1, copy));
+    protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, copy));
     isRefused(fromThem, "restored copy");
-    greeter.opened(forEntries);
-    greeter.said(forEntries, new GroupWord.Answer(GROUP, forEntries.last().number(), copy, null));
+    protocol.onOpened(forEntries);
+    protocol.onMessage(
+        forEntries, new GroupWord.Answer(GROUP, forEntries.last().number(), copy, null));
     isRefused(forEntries, "restored copy");
   }
 
   @Test
   void aStartThatWasMetMeanwhileHasToBeConfirmedAtBothEnds() {
-    greeter.opened(forEntries);
+    protocol.onOpened(forEntries);
     answer(Founding.complete(record));
     theyAreComplete();
     dialsAs(new StartPair(2, 23));
 
-    greeter.said(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
-    greeter.said(fromThem, new GroupWord.Confirm(GROUP, 1, null));
+    protocol.onMessage(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
+    protocol.onMessage(fromThem, new GroupWord.Confirm(GROUP, 1, null));
 
     assertThat(forEntries.last()).isInstanceOf(GroupWord.Hello.class);
     assertThat(((GroupWord.Answer) fromThem.last()).remembered()).isEqualTo(new StartPair(2, 23));
@@ -414,15 +417,15 @@ class GreeterTest {
   @Test
   void aWordOutOfTurnIsRefused() {
     Link wrongEnd = new Link(true, true);
-    greeter.said(wrongEnd, new GroupWord.Hello(GROUP, 1, they(Founding.complete(record))));
+    protocol.onMessage(wrongEnd, new GroupWord.Hello(GROUP, 1, they(Founding.complete(record))));
     isRefused(wrongEnd, "no word for that end");
 
-    greeter.opened(forEntries);
-    greeter.said(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
+    protocol.onOpened(forEntries);
+    protocol.onMessage(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
     isRefused(forEntries, "before both sides are complete");
 
-    greeter.said(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.written(record))));
-    greeter.said(fromThem, new GroupWord.Confirm(GROUP, 1, null));
+    protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.written(record))));
+    protocol.onMessage(fromThem, new GroupWord.Confirm(GROUP, 1, null));
     isRefused(fromThem, "before both sides are complete");
   }
 
@@ -431,15 +434,15 @@ class GreeterTest {
     begin(false);
     theyAreComplete();
     Link control = new Link(true, false);
-    greeter.opened(control);
-    greeter.said(
+    protocol.onOpened(control);
+    protocol.onMessage(
         control,
         new GroupWord.Answer(
             GROUP, control.last().number(), they(Founding.complete(record)), null));
-    greeter.act(founder.written());
+    protocol.perform(founder.written());
     assertThat(founder.isComplete()).isTrue();
 
-    greeter.said(fromThem, new GroupWord.Confirm(GROUP, 1, null));
+    protocol.onMessage(fromThem, new GroupWord.Confirm(GROUP, 1, null));
 
     isRefused(fromThem, "before both sides are complete");
   }
