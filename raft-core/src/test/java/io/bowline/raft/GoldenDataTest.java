@@ -1,0 +1,175 @@
+package io.bowline.raft;
+
+import static io.bowline.raft.GoldenDataWriter.CLOSED_SESSION;
+import static io.bowline.raft.GoldenDataWriter.LOG_SESSION;
+import static io.bowline.raft.GoldenDataWriter.SETTINGS;
+import static io.bowline.raft.GoldenDataWriter.SNAPSHOT_SESSION;
+import static io.bowline.raft.GoldenDataWriter.header;
+import static io.bowline.raft.GoldenHost.GROUP;
+import static io.bowline.raft.GoldenHost.JOINED_GROUP;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NewerFormatException;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.directory.Restoration;
+import io.bowline.raft.storage.directory.SegmentedStorage;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Opens the data that {@link GoldenDataWriter} wrote with each released build. A failure means that
+ * users could not upgrade: restore the reader for the old format, and never regenerate the data.
+ */
+@ParameterizedClass
+@ValueSource(strings = "988f9c4d")
+class GoldenDataTest {
+  private static final NodeId N1 = NodeId.of("n1");
+
+  private final LoopbackNetwork network = new LoopbackNetwork();
+  private final GoldenHost n1;
+  private final String release;
+  @TempDir Path data;
+
+  GoldenDataTest(String release) throws RaftException {
+    this.release = release;
+    this.n1 = new GoldenHost(network, "n1");
+  }
+
+  @BeforeEach
+  void extract() throws IOException {
+    ReleasedData.extract(release, data);
+  }
+
+  @AfterEach
+  void close() {
+    n1.close();
+    network.close();
+  }
+
+  @Test
+  void groupDirectoryReadsAsItDidInTheRelease() throws IOException {
+    StorageProvider storage =
+        new SegmentedStorage(
+            new FileDisk(), data.resolve("group"), GoldenHost.OPTIONS, Runnable::run);
+    assertThat(GoldenHost.describe(storage, GROUP))
+        .containsExactlyElementsOf(Files.readAllLines(data.resolve("group.txt")));
+  }
+
+  @Test
+  void hostDirectoryReadsAsItDidInTheRelease() throws Exception {
+    HostDirectory directory = n1.hostDirectory(data.resolve("host"));
+    assertThat(directory.groups()).containsExactlyInAnyOrder(GROUP, JOINED_GROUP);
+    for (GroupId group : directory.groups()) {
+      assertThat(GoldenHost.describe(directory.place(group), group))
+          .containsExactlyElementsOf(Files.readAllLines(data.resolve("host-" + group + ".txt")));
+    }
+  }
+
+  @Test
+  void groupDirectoryResumes() throws Exception {
+    assertWholeState(
+        n1.group(GROUP, new JournalMachine()).directory(data.resolve("group")).resume());
+  }
+
+  @Test
+  void hostDirectoryResumes() throws Exception {
+    HostDirectory directory = n1.hostDirectory(data.resolve("host"));
+    assertWholeState(
+        n1.group(GROUP, new JournalMachine()).storage(directory.place(GROUP)).resume());
+    RaftNode<String, String> joined =
+        n1.group(JOINED_GROUP, new JournalMachine())
+            .storage(directory.place(JOINED_GROUP))
+            .resume();
+    assertThat(GoldenHost.read(joined)).isEqualTo("abz");
+  }
+
+  @Test
+  void durableStateResumesFromItsRecords() throws Exception {
+    JournalMachine machine = JournalMachine.Durable.load(data.resolve("durable-state.txt"));
+    assertWholeState(n1.group(GROUP, machine).directory(data.resolve("group")).resume());
+  }
+
+  @Test
+  void backupRestores() throws Exception {
+    Path restored = restoreBackup();
+    RaftNode<String, String> node =
+        n1.group(GROUP, new JournalMachine()).directory(restored).resume();
+    assertThat(GoldenHost.read(node)).isEqualTo("ab");
+    assertThat(node.applicationLevel()).isEqualTo(2);
+  }
+
+  @Test
+  void newerHostDirectoryIsRefusedUnchanged() throws IOException {
+    Path identity = data.resolve("host/identity");
+    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(identity)).order(ByteOrder.LITTLE_ENDIAN);
+    int end = bytes.limit() - Integer.BYTES;
+    bytes.putInt(8, 99).putInt(end, Fields.checksum(bytes, 0, end, new CRC32C()));
+    Files.write(identity, bytes.array());
+    Map<Path, ByteBuffer> before = ReleasedData.contents(data);
+
+    assertThatThrownBy(() -> n1.hostDirectory(data.resolve("host")))
+        .hasRootCauseInstanceOf(NewerFormatException.class);
+
+    Files.deleteIfExists(data.resolve("host/LOCK"));
+    assertThat(ReleasedData.contents(data)).isEqualTo(before);
+  }
+
+  private Path restoreBackup() throws IOException {
+    Path restored = data.resolve("restored");
+    Restoration.Wish wish =
+        new Restoration.Wish(GoldenHost.CLUSTER, GROUP, N1, "n1:1", GroupSettings.defaults());
+    try (InputStream backup = Files.newInputStream(data.resolve("backup"))) {
+      Restoration.restore(backup, new FileDisk(), restored, wish, new SplittableRandom(1));
+    }
+    return restored;
+  }
+
+  private void assertWholeState(RaftNode<String, String> node) {
+    assertThat(GoldenHost.read(node)).isEqualTo("abcde");
+
+    Membership membership = node.status().join().membership();
+    assertThat(membership.describe()).containsExactly("n1 VOTER n1:1", "n3 LEARNER n3:1");
+    assertThat(membership.members().get(0).priority()).isEqualTo(7);
+    assertThat(membership.members().get(0).attributes()).containsExactly("zone=a");
+    assertThat(membership.removed()).hasSize(1);
+    assertThat(membership.settings()).isEqualTo(SETTINGS);
+
+    assertThat(reply(header(SNAPSHOT_SESSION, 1), "retry")).isEqualTo("ab");
+    assertThat(reply(header(LOG_SESSION, 1), "retry")).isEqualTo("abc");
+    assertThat(n1.submit(header(CLOSED_SESSION, 2), "closed"))
+        .isInstanceOfSatisfying(
+            ClientReply.Refused.class,
+            reply -> assertThat(reply.refusal()).isInstanceOf(Refusal.SessionExpired.class));
+    assertThat(reply(header(SNAPSHOT_SESSION, 2), "f")).isEqualTo("abcdef");
+  }
+
+  private String reply(SessionHeader header, String command) {
+    ClientReply reply = n1.submit(header, command);
+    assertThat(reply).isInstanceOf(ClientReply.Done.class);
+    return UTF_8.decode(((ClientReply.Done) reply).reply().view()).toString();
+  }
+}

@@ -1,0 +1,207 @@
+package io.bowline.raft;
+
+import static io.bowline.raft.GoldenHost.GROUP;
+import static io.bowline.raft.GoldenHost.JOINED_GROUP;
+import static io.bowline.raft.GoldenHost.TIMEOUT_NANOS;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SnapshotCompression;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.directory.Restoration;
+import io.bowline.raft.storage.directory.SegmentedStorage;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Writes the data for {@link GoldenDataTest}. Run it once for each release that changes a stored
+ * format, with that release's classes; see {@code golden/releases/README.md} in the test resources.
+ */
+final class GoldenDataWriter {
+  static final GroupSettings SETTINGS =
+      new GroupSettings(TimeUnit.DAYS.toNanos(300), 77, 55, 1 << 20, 0, 1, 2);
+
+  /** Opened before the snapshot. A session ID is the index of the entry that opened it. */
+  static final long SNAPSHOT_SESSION = 10;
+
+  static final long LOG_SESSION = 40;
+  static final long CLOSED_SESSION = 50;
+
+  private final LoopbackNetwork network = new LoopbackNetwork();
+  private final Path output;
+  private final Path scratch;
+
+  private GoldenDataWriter(Path output) throws IOException {
+    this.output = Files.createDirectories(output);
+    this.scratch = Files.createTempDirectory("golden");
+  }
+
+  /** Takes the output directory as its only argument. */
+  public static void main(String[] args) throws Exception {
+    new GoldenDataWriter(Path.of(args[0])).writeGroupDirectory();
+    new GoldenDataWriter(Path.of(args[0])).writeHostDirectory();
+  }
+
+  static SessionHeader header(long session, long sequence) {
+    return new SessionHeader(session, new SessionKey(session + 100, -session), sequence, 1);
+  }
+
+  private void writeGroupDirectory() throws Exception {
+    JournalMachine.Durable machine = new JournalMachine.Durable();
+    try (GoldenHost n1 = new GoldenHost(network, "n1");
+        OutputStream backup = Files.newOutputStream(output.resolve("backup"))) {
+      writeHistory(n1, n1.group(GROUP, machine).directory(output.resolve("group")), backup);
+    }
+    machine.save(output.resolve("durable-state.txt"));
+    StorageProvider copy =
+        new SegmentedStorage(new FileDisk(), copy("group"), GoldenHost.OPTIONS, Runnable::run);
+    Files.write(output.resolve("group.txt"), GoldenHost.describe(copy, GROUP));
+  }
+
+  private void writeHostDirectory() throws Exception {
+    try (GoldenHost n1 = new GoldenHost(network, "n1")) {
+      HostDirectory directory = n1.hostDirectory(output.resolve("host"));
+      SnapshotConfig deflate =
+          SnapshotConfig.defaults().withCompression(SnapshotCompression.deflate(6));
+      writeHistory(
+          n1,
+          n1.group(GROUP, new JournalMachine()).storage(directory.place(GROUP)).snapshots(deflate),
+          OutputStream.nullOutputStream());
+      joinFromSnapshot(n1, directory);
+
+      GroupId destroyed = GroupId.of("destroyed");
+      RaftNode<String, String> node =
+          n1.group(destroyed, new JournalMachine())
+              .storage(directory.place(destroyed))
+              .bootstrap(alone("n1"));
+      GoldenHost.read(node);
+      FoundingId id = requireNonNull(node.status().join().founding().founding());
+      assertThat(directory.destroy(destroyed, id).join()).isEmpty();
+    }
+    try (GoldenHost n1 = new GoldenHost(network, "n1")) {
+      HostDirectory copy = n1.hostDirectory(copy("host"));
+      for (GroupId group : copy.groups()) {
+        Files.write(
+            output.resolve("host-" + group + ".txt"),
+            GoldenHost.describe(copy.place(group), group));
+      }
+    }
+  }
+
+  /** Commits "ab" before the snapshot and backup, and "cde" after them and a restart. */
+  private void writeHistory(GoldenHost n1, GroupBuilder<String, String> group, OutputStream backup)
+      throws Exception {
+    try (RaftNode<String, String> node = group.bootstrap(alone("n1"))) {
+      GoldenHost.read(node);
+      commit(node, "a");
+      commitInNewSession(n1, node, SNAPSHOT_SESSION, "b");
+      addLearner(node, "n2");
+      requireDone(node.admin().describe(NodeId.of("n1"), 7, List.of("zone=a")));
+      assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
+      node.admin().backup(backup).join();
+    }
+    try (RaftNode<String, String> node = group.resume()) {
+      GoldenHost.read(node);
+      addLearner(node, "n3");
+      requireDone(node.admin().removeLearner(NodeId.of("n2")));
+      requireDone(node.admin().set(SETTINGS));
+      commitInNewSession(n1, node, LOG_SESSION, "c");
+      commitInNewSession(n1, node, CLOSED_SESSION, "d");
+      assertThat(
+              n1.send(
+                  new ClientRequest.CloseSession(
+                      2, GROUP, TIMEOUT_NANOS, header(CLOSED_SESSION, 2))))
+          .isInstanceOf(ClientReply.Done.class);
+      assertThat(n1.submit(header(SNAPSHOT_SESSION, 1), "duplicate"))
+          .isInstanceOf(ClientReply.Done.class);
+      commit(node, "e");
+    }
+  }
+
+  /** Makes n1 install a snapshot and take over a group through joint consensus. */
+  private void joinFromSnapshot(GoldenHost n1, HostDirectory directory) throws Exception {
+    Path restored = scratch.resolve("n4");
+    try (InputStream backup = Files.newInputStream(output.resolve("backup"))) {
+      Restoration.Wish wish =
+          new Restoration.Wish(GoldenHost.CLUSTER, JOINED_GROUP, NodeId.of("n4"), "n4:1", SETTINGS);
+      Restoration.restore(backup, new FileDisk(), restored, wish, new SplittableRandom(4));
+    }
+    try (GoldenHost n4 = new GoldenHost(network, "n4")) {
+      RaftNode<String, String> leader =
+          n4.group(JOINED_GROUP, new JournalMachine()).directory(restored).resume();
+      RaftNode<String, String> joiner =
+          n1.group(JOINED_GROUP, new JournalMachine())
+              .storage(directory.place(JOINED_GROUP))
+              .join();
+      GoldenHost.read(leader);
+      // The outcome may be unknown to n4, which steps down.
+      leader.admin().forced().replace(NodeId.of("n4"), NodeId.of("n1"), "n1:1").join();
+      Polling.await().until(joiner::isLeader);
+      commit(joiner, "z");
+    }
+  }
+
+  private void addLearner(RaftNode<String, String> leader, String id) throws RaftException {
+    try (GoldenHost learner = new GoldenHost(network, id)) {
+      RaftNode<String, String> node =
+          learner.group(GROUP, new JournalMachine()).directory(scratch.resolve(id)).join();
+      requireDone(leader.admin().addLearner(NodeId.of(id), id + ":1"));
+      long last = leader.status().join().lastIndex();
+      Polling.await().until(() -> node.status().join().lastApplied() >= last);
+    }
+  }
+
+  private static void commitInNewSession(
+      GoldenHost host, RaftNode<String, String> node, long session, String command) {
+    while (node.status().join().lastIndex() < session - 1) {
+      commit(node, "");
+    }
+    SessionHeader header = header(session, 1);
+    host.send(new ClientRequest.OpenSession(2, GROUP, TIMEOUT_NANOS, header.key()));
+    assertThat(host.submit(header, command)).isInstanceOf(ClientReply.Done.class);
+  }
+
+  private static void commit(RaftNode<String, String> node, String command) {
+    assertThat(node.propose(command).join()).isInstanceOf(Outcome.Committed.class);
+  }
+
+  private static void requireDone(CompletableFuture<MembershipOutcome> change) {
+    assertThat(change.join()).isInstanceOf(MembershipOutcome.Done.class);
+  }
+
+  private static Membership alone(String id) {
+    return Membership.of(Member.voter(NodeId.of(id), id + ":1"));
+  }
+
+  /** Opening a directory changes it, so listings are taken from a copy. */
+  private Path copy(String name) throws IOException {
+    try (Stream<Path> files = Files.walk(output.resolve(name))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, scratch.resolve(output.relativize(file)));
+      }
+    }
+    return scratch.resolve(name);
+  }
+}
