@@ -177,7 +177,7 @@ public final class Recovery {
     }
   }
 
-  private static void await(Consumer<Completion> write) throws IOException {
+  static void await(Consumer<Completion> write) throws IOException {
     CompletableFuture<@Nullable IOException> done = new CompletableFuture<>();
     write.accept(done::complete);
     IOException failure = done.join();

@@ -7,9 +7,11 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
@@ -32,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One group's directory: lock, identity, ballot, segmented log (durability F0). Opening it runs
@@ -45,6 +48,7 @@ public final class SegmentedStorage implements StorageProvider {
   private final Path directory;
   private final StorageOptions options;
   private final Executor background;
+  private final int applicationLevel;
 
   /**
    * A directory that is not open yet.
@@ -56,6 +60,28 @@ public final class SegmentedStorage implements StorageProvider {
     this.directory = directory;
     this.options = options;
     this.background = background;
+    this.applicationLevel = Integer.MAX_VALUE;
+  }
+
+  private SegmentedStorage(SegmentedStorage other, int applicationLevel) {
+    this.disk = other.disk;
+    this.directory = other.directory;
+    this.options = other.options;
+    this.background = other.background;
+    this.applicationLevel = applicationLevel;
+  }
+
+  /**
+   * Returns a provider for the same directory whose {@link #resume} fails, before it changes any
+   * data, if the group has committed a higher application level. {@code GroupBuilder} calls this.
+   *
+   * @param level the highest level that the application supports, at least 1
+   */
+  public SegmentedStorage withApplicationLevel(int level) {
+    if (level < 1) {
+      throw new IllegalArgumentException("level=" + level + ": give 1 or more");
+    }
+    return new SegmentedStorage(this, level);
   }
 
   /**
@@ -262,6 +288,13 @@ public final class SegmentedStorage implements StorageProvider {
     LogFiles log = logFiles();
     new LogEvidence(slots.newest(), snapshots).read(log, found, directory);
     requireFounded(found, slots.newest().ballot().term(), log.hasEntries());
+    Membership initial = found.founding().record();
+    if (initial != null && found.founding().isComplete()) {
+      requireSupported(new MembershipAt(EntryId.ZERO, initial));
+    }
+    SnapshotMeta snapshot = snapshots.newest();
+    requireSupported(snapshot == null ? null : snapshot.membership());
+    requireSupported(log.lastCommittedMembership(slots.newest().hints().commit()));
     Identity next = found.nextStart(random.nextLong());
     return reopen(lock, next, peers, slots, log, snapshots, random);
   }
@@ -288,6 +321,30 @@ public final class SegmentedStorage implements StorageProvider {
         logFiles().survey(owner, 0, newest == null ? EntryId.ZERO : newest.last()).shape();
     return LogEvidence.membershipAt(
         Long.MAX_VALUE, record == null ? owner.list() : record, newest, log);
+  }
+
+  /**
+   * Refuses a committed level that this node does not support. An uncommitted raise must not
+   * prevent the start, because a later leader may overwrite it.
+   */
+  private void requireSupported(@Nullable MembershipAt committed) throws StorageException {
+    if (committed == null) {
+      return;
+    }
+    GroupSettings settings = committed.membership().settings();
+    String group = directory + ": the group, at index " + committed.id().index() + ",";
+    if (settings.featureLevel() > Membership.FEATURE_LEVEL) {
+      throw new StorageException(new NewerFormatException(group, settings.featureLevel()));
+    }
+    if (settings.applicationLevel() > applicationLevel) {
+      throw new StorageException(
+          group
+              + " needs application level "
+              + settings.applicationLevel()
+              + ", and this application has level "
+              + applicationLevel
+              + ": start a newer version; see docs/operations/upgrade.md");
+    }
   }
 
   private LogFiles logFiles() {

@@ -4,6 +4,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RecoveryReport;
@@ -134,6 +135,22 @@ public final class LogFiles {
   /** Whether any entry was read, proven durable or not. */
   public boolean hasEntries() {
     return found().hasEntries();
+  }
+
+  /**
+   * Returns the last membership entry that is known to be committed, or null if there is none.
+   *
+   * @param commitHint the commit index in the ballot file; block headers may record a higher one
+   */
+  public @Nullable MembershipAt lastCommittedMembership(long commitHint) {
+    Replay replay = found().replay();
+    IntactBlock last =
+        replay.pending().isEmpty() ? replay.applied() : replay.pending().getLast().block();
+    long commit = Math.max(commitHint, last == null ? 0 : last.block().commit());
+    return replay.outline().shape().memberships().stream()
+        .filter(entry -> entry.id().index() <= commit)
+        .reduce((earlier, later) -> later)
+        .orElse(null);
   }
 
   /** The number of the last block that counts. */

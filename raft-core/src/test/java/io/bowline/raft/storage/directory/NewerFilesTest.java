@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Fields;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
@@ -15,6 +18,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
@@ -22,6 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A file that a newer version has written stops the start, is no damage, and stays as it is. */
 class NewerFilesTest {
@@ -74,6 +79,43 @@ class NewerFilesTest {
     bytes.putInt(60, Fields.checksum(bytes, 0, 60, new CRC32C()));
 
     requireRefused(file, bytes.array(), "needs feature level 7,");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void committedFeatureLevelIsRefusedBeforeAnyWrite(boolean crashed) throws IOException {
+    CrashDisk afterCrash = appendFeatureLevelRaise(7);
+    CrashDisk stopped = crashed ? afterCrash : disk;
+    long written = stopped.written();
+
+    assertThatThrownBy(() -> Fixture.resume(stopped, Fixture.SMALL))
+        .hasMessageContainingAll("index 7", "needs feature level 9");
+    assertThat(stopped.written()).isEqualTo(written);
+  }
+
+  @Test
+  void uncommittedFeatureLevelDoesNotPreventTheStart() throws IOException {
+    appendFeatureLevelRaise(6);
+    try (RaftStorage storage = Fixture.resume(disk, Fixture.SMALL)) {
+      assertThat(storage.log().last().index()).isEqualTo(8);
+    }
+  }
+
+  /** Appends a raise at index 7 and another entry. Returns the disk as a crash would leave it. */
+  private CrashDisk appendFeatureLevelRaise(long commitIndex) throws IOException {
+    try (RaftStorage storage = Fixture.resume(disk, Fixture.SMALL)) {
+      Membership old = storage.identity().list();
+      byte[] raise = new Membership(old.members(), old.settings().withLevels(9, 1)).encode();
+      long time = storage.log().lastTime();
+      Fixture.append(
+          storage,
+          EntryBatch.builder(new EntryId(7, 3), 1, raise.length, time)
+              .add(EntryType.MEMBERSHIP, raise)
+              .build());
+      Recovery.await(
+          done -> storage.append(List.of(Entries.batch(8, 3, 1, 10)), commitIndex, done));
+      return disk.copy().afterProcessCrash();
+    }
   }
 
   @Test
