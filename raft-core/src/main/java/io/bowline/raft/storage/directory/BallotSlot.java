@@ -67,10 +67,7 @@ record BallotSlot(
    * @throws StorageException if it is intact, and says what cannot be
    */
   static @Nullable BallotSlot decode(Path file, ByteBuffer in, int place) throws StorageException {
-    if (in.limit() < RECORD_BYTES
-        || in.getLong(0) != MAGIC
-        || in.getInt(CRC) != Fields.checksum(in, 0, CRC, new CRC32C())
-        || (in.getLong(16) & 1) != place) {
+    if (!isIntact(in) || (in.getLong(16) & 1) != place) {
       return null;
     }
     if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION || in.getInt(12) != 0) {
@@ -89,6 +86,13 @@ record BallotSlot(
     } catch (IllegalArgumentException e) {
       throw refused(file, String.valueOf(e.getMessage()));
     }
+  }
+
+  /** Checks the magic number and checksum, which have the same position in every version. */
+  static boolean isIntact(ByteBuffer in) {
+    return in.limit() >= RECORD_BYTES
+        && in.getLong(0) == MAGIC
+        && in.getInt(CRC) == Fields.checksum(in, 0, CRC, new CRC32C());
   }
 
   private static StorageException refused(Path file, String why) {

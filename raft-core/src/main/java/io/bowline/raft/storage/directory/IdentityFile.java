@@ -39,7 +39,7 @@ final class IdentityFile {
   static final String UNFINISHED = "identity.bootstrap";
   static final int MAX_BYTES = 1 << 20;
 
-  private static final long MAGIC = 0x3154444947574f42L; // "BOWGIDT1"
+  static final long MAGIC = 0x3154444947574f42L; // "BOWGIDT1"
   private static final int VERSION = 3;
 
   /** Oldest version that a node opens. Never raise it: released data must stay readable. */
@@ -99,6 +99,13 @@ final class IdentityFile {
   /** What stands in these bytes of that file; no other exception leaves it. */
   static Identity decode(Path file, byte[] bytes) throws StorageException {
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+    if (LegacyDirectory.isIdentity(in)) {
+      throw new StorageException(
+          file
+              + " has format version 1, which must be converted. Stop all members, then run"
+              + " `tools migrate NEW OLD...` once with the directories of a majority."
+              + " See docs/operations/upgrade.md");
+    }
     if (bytes.length < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
       throw unreadable(file, "it does not begin with the magic number of an identity", null);
     }

@@ -5,8 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
@@ -23,7 +21,6 @@ import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.log.LogFiles;
 import io.bowline.raft.storage.log.SegmentedLog;
 import io.bowline.raft.storage.snapshot.BackupFormat;
@@ -33,7 +30,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /**
@@ -44,8 +40,6 @@ import java.util.random.RandomGenerator;
  * <p>The identity is written first, fenced, and loses its fence last: nothing in between starts.
  */
 public final class Restoration {
-  private static final String FENCE = "a restore was begun and has not ended: run it again";
-
   private Restoration() {}
 
   /**
@@ -84,17 +78,12 @@ public final class Restoration {
    * @throws DirectoryRefusedException if the directory is not empty; nothing was changed
    * @throws StorageException if the backup is not whole or of a newer version, or the disk fails
    */
-  @SuppressWarnings("try") // the lock is only to be held
   public static Result restore(
       InputStream backup, Disk disk, Path directory, Wish wish, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
     try {
-      requireVacant(disk, directory); // before even a lock is put there
-      disk.createDirectories(directory);
-      try (Closeable lock = disk.lock(directory.resolve(SegmentedStorage.LOCK), "restore")) {
-        requireVacant(disk, directory);
-        return fillOrClear(backup, disk, directory, wish, random);
-      }
+      DirectoryCreator creator = new DirectoryCreator(disk, directory, "restore");
+      return creator.create(() -> fill(creator, backup, disk, directory, wish, random));
     } catch (DirectoryRefusedException e) {
       throw e;
     } catch (IOException e) {
@@ -102,57 +91,16 @@ public final class Restoration {
     }
   }
 
-  /** Empty, but for what a restore has left that did not end. */
-  private static void requireVacant(Disk disk, Path directory) throws IOException {
-    Path identity = directory.resolve(IdentityFile.NAME);
-    if (disk.exists(identity) && FENCE.equals(IdentityFile.read(disk, identity).fence())) {
-      return;
-    }
-    for (String name : disk.list(directory)) {
-      boolean isEmptyPart =
-          parts(directory).contains(directory.resolve(name))
-              && disk.list(directory.resolve(name)).isEmpty();
-      if (!isEmptyPart && !name.equals(SegmentedStorage.LOCK) && !name.equals(IdentityFile.NEXT)) {
-        throw new DirectoryRefusedException(
-            Reason.NOT_EMPTY,
-            directory
-                + " holds '"
-                + name
-                + "': restore into an empty directory, and let the other members join");
-      }
-    }
-  }
-
-  private static List<Path> parts(Path directory) {
-    return List.of(
-        directory.resolve(SegmentedStorage.LOG), directory.resolve(SnapshotFiles.DIRECTORY));
-  }
-
-  private static Result fillOrClear(
-      InputStream backup, Disk disk, Path directory, Wish wish, RandomGenerator random)
-      throws IOException {
-    try {
-      clear(disk, directory);
-      return fill(backup, disk, directory, wish, random);
-    } catch (IOException | RuntimeException e) {
-      try {
-        clear(disk, directory);
-      } catch (IOException again) {
-        e.addSuppressed(again); // it is fenced, or whole
-      }
-      throw e;
-    }
-  }
-
   private static Result fill(
-      InputStream backup, Disk disk, Path directory, Wish wish, RandomGenerator random)
+      DirectoryCreator creator,
+      InputStream backup,
+      Disk disk,
+      Path directory,
+      Wish wish,
+      RandomGenerator random)
       throws IOException {
     Member self = Member.voter(wish.node(), wish.address()).named(Incarnation.draw(random));
-    StoppedDirectory.replace(
-        disk,
-        directory,
-        identity(wish, new Membership(List.of(self), wish.settings()), random)
-            .fencedBecause(FENCE));
+    creator.begin(identity(wish, new Membership(List.of(self), wish.settings()), random));
     FoundingId[] from = new FoundingId[1];
     SnapshotMeta meta =
         BackupFormat.adopt(
@@ -171,14 +119,8 @@ public final class Restoration {
                   new MembershipAt(EntryId.ZERO, record));
             });
     Identity identity = identity(wish, meta.founding(), random);
-    BallotFile.create(disk, directory, identity, new Ballot(meta.last().term(), null), Hints.NONE);
-    WholeFile.write(
-        disk,
-        directory.resolve(PeersFile.NAME),
-        PeersFile.encode(identity.incarnation(), Map.of()));
     beginLog(disk, directory.resolve(SegmentedStorage.LOG), identity, meta, random);
-    disk.syncDirectory(directory);
-    StoppedDirectory.replace(disk, directory, identity);
+    creator.finish(identity, meta.last().term(), Hints.NONE);
     return new Result(identity, meta.last(), from[0]);
   }
 
@@ -217,30 +159,5 @@ public final class Restoration {
         record,
         Founding.complete(record),
         random.nextLong());
-  }
-
-  /** The identity goes last, for it says whose all the rest is; and is fenced first. */
-  private static void clear(Disk disk, Path directory) throws IOException {
-    Path identity = directory.resolve(IdentityFile.NAME);
-    Identity found = disk.exists(identity) ? IdentityFile.read(disk, identity) : null;
-    if (found != null && !found.fenced()) {
-      StoppedDirectory.replace(disk, directory, found.fencedBecause(FENCE));
-    }
-    for (Path part : parts(directory)) {
-      for (String name : disk.list(part)) {
-        disk.delete(part.resolve(name));
-        disk.syncDirectory(part);
-      }
-    }
-    for (String name :
-        List.of(
-            BallotFile.NAME,
-            BallotFile.COPY,
-            PeersFile.NAME,
-            IdentityFile.NEXT,
-            IdentityFile.NAME)) {
-      WholeFile.deleteIfThere(disk, directory.resolve(name));
-      disk.syncDirectory(directory);
-    }
   }
 }

@@ -26,6 +26,7 @@ final class FrameCheck {
   private final Block block;
   private final HeaderRun run;
   private final CRC32C crc;
+  private final boolean decodeMemberships;
   private final List<TermRun> runs = new ArrayList<>(1);
   private final List<Damage> spoilt = new ArrayList<>(0);
   private List<EntryBatch.MembershipAt> memberships = List.of();
@@ -33,7 +34,8 @@ final class FrameCheck {
   private long firstTime;
   private long lastTime;
 
-  FrameCheck(Path path, Block block, HeaderRun run, CRC32C crc) {
+  FrameCheck(Path path, Block block, HeaderRun run, CRC32C crc, boolean decodeMemberships) {
+    this.decodeMemberships = decodeMemberships;
     this.path = path;
     this.block = block;
     this.run = run;
@@ -123,7 +125,9 @@ final class FrameCheck {
       if (Frame.flags(bytes, at) != 0) {
         throw new NewerFormatException("a frame with flags " + Frame.flags(bytes, at));
       }
-      if (type == EntryType.MEMBERSHIP && Frame.payloadIsValid(bytes, at, end, crc)) {
+      if (decodeMemberships
+          && type == EntryType.MEMBERSHIP
+          && Frame.payloadIsValid(bytes, at, end, crc)) {
         ByteBuffer payload =
             ByteBuffer.wrap(bytes, at + Frame.HEADER_BYTES, Frame.payloadLength(bytes, at));
         EntryId id = new EntryId(Frame.index(bytes, at), Frame.term(bytes, at));

@@ -19,6 +19,7 @@ final class SegmentScan {
   private final Path path;
   private final Window window;
   private final SeenBlocks seen;
+  private final boolean decodeMemberships;
   private final CRC32C crc = new CRC32C();
   private final HeaderRun run = new HeaderRun();
   private final CRC32C headers = new CRC32C();
@@ -41,6 +42,13 @@ final class SegmentScan {
   }
 
   SegmentScan(Path path, DiskFile file, SeenBlocks seen) throws IOException {
+    this(path, file, seen, true);
+  }
+
+  /** Pass false for a {@link LegacyLog}, whose membership entries have a different layout. */
+  SegmentScan(Path path, DiskFile file, SeenBlocks seen, boolean decodeMemberships)
+      throws IOException {
+    this.decodeMemberships = decodeMemberships;
     this.seen = seen;
     this.path = path;
     this.window = new Window(file);
@@ -171,7 +179,7 @@ final class SegmentScan {
               "the file ends at byte " + window.size() + ", before its entries do"));
       return false;
     }
-    FrameCheck frames = new FrameCheck(path, block, run, crc);
+    FrameCheck frames = new FrameCheck(path, block, run, crc, decodeMemberships);
     long framesAt = block.offset() + Block.HEADER_BYTES;
     frames.read(window.bytes(), window.at(framesAt), framesAt);
     damages.addAll(frames.spoilt());

@@ -23,6 +23,7 @@ import picocli.CommandLine.Command;
       RenewCommand.class,
       RecoverCommand.class,
       RestoreCommand.class,
+      MigrateCommand.class,
       AutoComplete.GenerateCompletion.class
     },
     description = "An operator's work on running nodes and stopped directories, and the simulator.")

@@ -1,0 +1,133 @@
+package io.bowline.raft.storage.directory;
+
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates a group directory from existing data, for a restore or a migration.
+ *
+ * <p>The identity is written first, fenced, and is unfenced after everything else is durable. A
+ * node therefore never starts on a partial directory, and a repeated command recognizes its own
+ * leftovers by the fence.
+ */
+final class DirectoryCreator {
+  /** Calls {@link #begin}, writes the log and snapshots, then calls {@link #finish}. */
+  interface ContentWriter<T> {
+    T write() throws IOException;
+  }
+
+  private final Disk disk;
+  private final Path directory;
+  private final String command;
+  private final List<Path> subdirectories;
+
+  /** Stored in the identity and compared by later releases, so the text must not change. */
+  private final String fence;
+
+  DirectoryCreator(Disk disk, Path directory, String command) {
+    this.disk = disk;
+    this.directory = directory;
+    this.command = command;
+    this.subdirectories =
+        List.of(
+            directory.resolve(SegmentedStorage.LOG), directory.resolve(SnapshotFiles.DIRECTORY));
+    this.fence = "a " + command + " was begun and has not ended: run it again";
+  }
+
+  /** Runs the writer under the directory lock, and removes its files if it fails. */
+  @SuppressWarnings("try") // the lock is held but never referenced
+  <T> T create(ContentWriter<T> writer) throws IOException {
+    requireEmpty(); // before the lock file is created
+    disk.createDirectories(directory);
+    try (Closeable lock = disk.lock(directory.resolve(SegmentedStorage.LOCK), command)) {
+      requireEmpty();
+      try {
+        clear();
+        return writer.write();
+      } catch (IOException | RuntimeException e) {
+        try {
+          clear();
+        } catch (IOException cleanupFailure) {
+          e.addSuppressed(cleanupFailure); // the directory is either fenced or complete
+        }
+        throw e;
+      }
+    }
+  }
+
+  void begin(Identity identity) throws IOException {
+    StoppedDirectory.replace(disk, directory, identity.fencedBecause(fence));
+  }
+
+  void finish(Identity identity, long term, Hints hints) throws IOException {
+    BallotFile.create(disk, directory, identity, new Ballot(term, null), hints);
+    WholeFile.write(
+        disk,
+        directory.resolve(PeersFile.NAME),
+        PeersFile.encode(identity.incarnation(), Map.of()));
+    disk.syncDirectory(directory);
+    StoppedDirectory.replace(disk, directory, identity);
+  }
+
+  /** Refuses any content except the leftovers of an interrupted run of the same command. */
+  private void requireEmpty() throws IOException {
+    Identity found = readIdentity();
+    if (found != null && fence.equals(found.fence())) {
+      return;
+    }
+    for (String name : disk.list(directory)) {
+      Path child = directory.resolve(name);
+      boolean emptySubdirectory = subdirectories.contains(child) && disk.list(child).isEmpty();
+      if (!emptySubdirectory
+          && !name.equals(SegmentedStorage.LOCK)
+          && !name.equals(IdentityFile.NEXT)) {
+        throw new DirectoryRefusedException(
+            DirectoryRefusedException.Reason.NOT_EMPTY,
+            directory
+                + " holds '"
+                + name
+                + "': "
+                + command
+                + " into an empty directory, and let the other members join");
+      }
+    }
+  }
+
+  /** Fences the identity first and deletes it last, because it identifies the other files. */
+  private void clear() throws IOException {
+    Identity found = readIdentity();
+    if (found != null && !found.fenced()) {
+      begin(found);
+    }
+    for (Path subdirectory : subdirectories) {
+      for (String name : disk.list(subdirectory)) {
+        disk.delete(subdirectory.resolve(name));
+        disk.syncDirectory(subdirectory);
+      }
+    }
+    for (String name :
+        List.of(
+            BallotFile.NAME,
+            BallotFile.COPY,
+            PeersFile.NAME,
+            IdentityFile.NEXT,
+            IdentityFile.NAME)) {
+      WholeFile.deleteIfThere(disk, directory.resolve(name));
+      disk.syncDirectory(directory);
+    }
+  }
+
+  private @Nullable Identity readIdentity() throws IOException {
+    Path file = directory.resolve(IdentityFile.NAME);
+    return disk.exists(file) ? IdentityFile.read(disk, file) : null;
+  }
+}

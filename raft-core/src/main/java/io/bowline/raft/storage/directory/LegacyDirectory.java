@@ -1,0 +1,137 @@
+package io.bowline.raft.storage.directory;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.log.LegacyLog;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * A stopped, verified directory of format version 1, as written by commit 0dfb439. Reading it needs
+ * no write permission and leaves even the lock file unchanged.
+ *
+ * @param identity the owner; its list is the group's membership, which version 1 could not change
+ */
+record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
+  private static final int VERSION = 1;
+  private static final int NAMES_OFFSET = 48;
+  private static final int MEMBERSHIP_OFFSET = NAMES_OFFSET + 3 * Fields.NAME_BYTES;
+  private static final int BALLOT_DURABLE_BLOCK_OFFSET = 48;
+
+  /** Returns whether the little-endian buffer holds an intact identity file of version 1. */
+  static boolean isIdentity(ByteBuffer in) {
+    int end = in.limit() - Integer.BYTES;
+    return end >= MEMBERSHIP_OFFSET
+        && in.getLong(0) == IdentityFile.MAGIC
+        && in.getInt(8) == VERSION
+        && in.getInt(end) == Fields.checksum(in, 0, end, new CRC32C());
+  }
+
+  static LegacyDirectory read(Path path) throws IOException {
+    Path file = path.resolve(IdentityFile.NAME);
+    if (!Files.isRegularFile(file)) {
+      throw new StorageException(path + " has no identity file: give a member's data directory");
+    }
+    DirectoryInspector.requireNotHeld(path.resolve(SegmentedStorage.LOCK));
+    ByteBuffer in = readFile(file, IdentityFile.MAX_BYTES);
+    if (!isIdentity(in)) {
+      throw new StorageException(
+          file
+              + " is not an intact identity of format version 1. Later versions need no migration");
+    }
+    Identity identity =
+        Identity.begun(
+            ClusterId.of(Fields.name(in, NAMES_OFFSET)),
+            GroupId.of(Fields.name(in, NAMES_OFFSET + Fields.NAME_BYTES)),
+            NodeId.of(Fields.name(in, NAMES_OFFSET + 2 * Fields.NAME_BYTES)),
+            new Incarnation(in.getLong(24), in.getLong(32)),
+            decodeMembership(in.position(MEMBERSHIP_OFFSET)),
+            Founding.FRESH,
+            0);
+    LegacyLog log = new LegacyLog(path.resolve(SegmentedStorage.LOG), identity, durableBlock(path));
+    return new LegacyDirectory(path, identity, log);
+  }
+
+  /** Reads the log for its last membership, which records the incarnations that may vote. */
+  Membership lastMembership() throws IOException {
+    Membership[] last = {identity.list()};
+    log.forEach(
+        entry -> {
+          if (entry.type() == EntryType.MEMBERSHIP) {
+            last[0] = decodeMembership(entry.payload());
+          }
+        });
+    return last[0];
+  }
+
+  private static long durableBlock(Path directory) throws IOException {
+    long durable = -1;
+    for (String name : List.of(BallotFile.NAME, BallotFile.COPY)) {
+      Path file = directory.resolve(name);
+      if (!Files.exists(file)) {
+        continue;
+      }
+      ByteBuffer slots = readFile(file, 2 * BallotSlot.BLOCK_BYTES);
+      for (int at = 0; at < slots.limit(); at += BallotSlot.BLOCK_BYTES) {
+        ByteBuffer slot = slots.position(at).slice().order(ByteOrder.LITTLE_ENDIAN);
+        if (BallotSlot.isIntact(slot)) {
+          durable = Math.max(durable, slot.getLong(BALLOT_DURABLE_BLOCK_OFFSET));
+        }
+      }
+    }
+    if (durable < 0) {
+      throw new StorageException(
+          directory + " has no intact ballot. Migrate from the directories of the other members");
+    }
+    return durable;
+  }
+
+  private static Membership decodeMembership(ByteBuffer in) {
+    in.getShort(); // format, always 1
+    int count = in.getShort();
+    GroupSettings settings =
+        new GroupSettings(in.getLong(), in.getInt(), in.getInt(), in.getLong(), in.getInt());
+    List<Member> members = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      NodeId id = NodeId.of(readText(in, in.get()));
+      String address = readText(in, Short.toUnsignedInt(in.getShort()));
+      boolean named = in.get() == 1;
+      Incarnation incarnation = new Incarnation(in.getLong(), in.getLong());
+      Member.Role role = Member.Role.of(in.get());
+      members.add(
+          new Member(id, named ? incarnation : null, address, role, in.getInt(), in.getInt()));
+    }
+    return new Membership(members, settings);
+  }
+
+  private static String readText(ByteBuffer in, int length) {
+    byte[] bytes = new byte[length];
+    in.get(bytes);
+    return new String(bytes, UTF_8);
+  }
+
+  private static ByteBuffer readFile(Path file, int maxBytes) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      return ByteBuffer.wrap(in.readNBytes(maxBytes)).order(ByteOrder.LITTLE_ENDIAN);
+    }
+  }
+}

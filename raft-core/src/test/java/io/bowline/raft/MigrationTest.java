@@ -1,0 +1,261 @@
+package io.bowline.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.directory.DirectoryRefusedException;
+import io.bowline.raft.storage.directory.Migration;
+import io.bowline.raft.storage.directory.SegmentedStorage;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Migrates the counter cluster that {@code golden/releases/README.md} describes. */
+class MigrationTest {
+  private static final ClusterId CLUSTER = ClusterId.of("counter");
+  private static final GroupId GROUP = GroupId.of("counters");
+  private static final NodeId N1 = NodeId.of("n1");
+  private static final String FIRST_SEGMENT = "log/00000000000000000001.log";
+  private static final String LAST_SEGMENT = "log/00000000000000000002.log";
+  private static final int BLOCK_MAGIC = 0x4b4c4242;
+
+  /** The counts that the old cluster reported before it stopped. */
+  private static final Map<String, Long> COUNTS =
+      Map.of("apples", 210L, "pears", 12L, "plums", 11L, "größe", 3L);
+
+  private final LoopbackNetwork network = new LoopbackNetwork();
+  private final List<RaftHost> hosts = new ArrayList<>();
+  @TempDir Path old;
+  @TempDir Path target;
+
+  /** Applies the commands of the counter example: a big-endian amount followed by a name. */
+  private static final class Counters implements StateMachine<byte[], Long> {
+    final Map<String, Long> counts = new ConcurrentSkipListMap<>();
+
+    @Override
+    public void apply(CommittedBatch<byte[], Long> batch) {
+      while (batch.next()) {
+        ByteBuffer command = ByteBuffer.wrap(batch.command());
+        long amount = command.getLong();
+        batch.reply(counts.merge(UTF_8.decode(command).toString(), amount, Long::sum));
+      }
+    }
+
+    @Override
+    public Long query(byte[] name) {
+      return counts.getOrDefault(new String(name, UTF_8), 0L);
+    }
+  }
+
+  @BeforeEach
+  void extract() throws IOException {
+    ReleasedData.extract("0dfb439", old);
+  }
+
+  @AfterEach
+  void close() {
+    hosts.forEach(RaftHost::close);
+    network.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n1 n2 n3", "n2 n3", "n3 n1", "n2-deposed n1"})
+  void anyMajorityServesTheSameCountsAndStaysUnchanged(String directories) throws Exception {
+    Map<Path, ByteBuffer> before = ReleasedData.contents(old);
+    write(plan(directories), new FileDisk(), target);
+
+    Counters counters = new Counters();
+    awaitCurrent(group(directories.substring(0, 2), counters, target).resume());
+
+    assertThat(counters.counts).isEqualTo(COUNTS);
+    assertThat(ReleasedData.contents(old)).isEqualTo(before);
+  }
+
+  @Test
+  void emptyMemberJoinsTheMigratedGroup(@TempDir Path empty) throws Exception {
+    write(plan("n1 n2"), new FileDisk(), target);
+    RaftNode<byte[], Long> leader = group("n1", new Counters(), target).resume();
+    awaitCurrent(leader);
+
+    Counters joiner = new Counters();
+    group("n2", joiner, empty).join();
+
+    assertThat(leader.admin().add(NodeId.of("n2"), address("n2")).join())
+        .isInstanceOf(MembershipOutcome.Done.class);
+    Polling.await().untilAsserted(() -> assertThat(joiner.counts).isEqualTo(COUNTS));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n2-deposed n3", "n3 n2-deposed"})
+  void longerLogWithOlderLastTermIsNotChosen(String directories) throws IOException {
+    ByteBuffer deposed = read("n2-deposed/" + FIRST_SEGMENT);
+    int block = lastBlock(deposed);
+
+    Migration migration = plan(directories);
+
+    assertThat(migration.source()).isEqualTo(old.resolve("n3"));
+    assertThat(migration.lastEntry().index()).isLessThan(deposed.getLong(block + 72));
+    assertThat(migration.lastEntry().term()).isGreaterThan(deposed.getLong(block + 80));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "n1, not a majority",
+    "n1 n1, not a majority",
+    "n2 n2-deposed, not a majority",
+    "n2-deposed n3-wiped, wiped and created again",
+    "n1 missing, no identity file"
+  })
+  void directoriesThatCouldLackCommittedEntriesAreRefused(String directories, String message) {
+    assertThatThrownBy(() -> plan(directories)).hasMessageContaining(message);
+  }
+
+  @Test
+  @SuppressWarnings("try") // the lock is held but never referenced
+  void runningMemberIsRefused() throws IOException {
+    try (Closeable lock = new FileDisk().lock(old.resolve("n2/LOCK"), "node")) {
+      assertThatThrownBy(() -> plan("n1 n2")).hasMessageContaining("stop the node");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {FIRST_SEGMENT, LAST_SEGMENT})
+  void corruptOrMissingSegmentIsRefused(String segment) throws IOException {
+    flipByte("n1/" + segment, 520);
+    assertThatThrownBy(() -> plan("n1 n2")).hasMessageContaining("is corrupt");
+
+    Files.delete(old.resolve("n1/" + segment));
+    assertThatThrownBy(() -> plan("n1 n2")).hasMessageContaining("is corrupt");
+  }
+
+  @Test
+  void tornTailIsIgnored() throws IOException {
+    EntryId last = plan("n3 n1").lastEntry();
+    flipByte("n3/" + LAST_SEGMENT, lastBlock(read("n3/" + LAST_SEGMENT)) + 8);
+    assertThat(plan("n3 n1").lastEntry()).isEqualTo(last);
+  }
+
+  @Test
+  void targetMustBeEmptyAndOutsideTheOldDirectories() throws IOException {
+    Migration migration = plan("n1 n2");
+    write(migration, new FileDisk(), target);
+    for (Path refused : List.of(target, old.resolve("n1"), old.resolve("n2/new"))) {
+      assertThatThrownBy(() -> write(migration, new FileDisk(), refused))
+          .isInstanceOf(DirectoryRefusedException.class);
+    }
+  }
+
+  @Test
+  void migrationCanBeRepeatedAfterAPowerCutAtAnyWrite() throws IOException {
+    Migration migration = plan("n1 n2");
+    CrashDisk uninterrupted = new CrashDisk();
+    write(migration, uninterrupted, target);
+    for (int cut = 0; cut < uninterrupted.operations(); cut++) {
+      CrashDisk disk = new CrashDisk();
+      disk.cutBefore(cut);
+      assertThatThrownBy(() -> write(migration, disk, target))
+          .isInstanceOf(CrashDisk.PowerCut.class);
+      for (CrashDisk left : List.of(disk.afterPowerCut(false), disk.afterPowerCut(true))) {
+        StorageProvider provider =
+            new SegmentedStorage(left, target, StorageOptions.defaults(), Runnable::run);
+        if (!provider.exists() || provider.owner().fenced()) {
+          write(migration, left, target);
+        }
+        try (RaftStorage storage = provider.resume(CLUSTER, GROUP, N1, new SplittableRandom(2))) {
+          assertThat(storage.log().last()).isEqualTo(migration.lastEntry());
+        }
+      }
+    }
+  }
+
+  @Test
+  void nodeOnAnOldDirectoryNamesTheCommandAndChangesNothing() throws Exception {
+    Map<Path, ByteBuffer> before = ReleasedData.contents(old);
+    assertThatThrownBy(group("n1", new Counters(), old.resolve("n1"))::resume)
+        .hasMessageContaining("migrate NEW OLD...")
+        .hasMessageNotContaining(StorageException.WAYS_OUT);
+    assertThat(ReleasedData.contents(old)).isEqualTo(before);
+  }
+
+  private Migration plan(String directories) throws StorageException {
+    return Migration.plan(
+        Stream.of(directories.split(" ", -1)).map(old::resolve).toList(), path -> {});
+  }
+
+  private static void write(Migration migration, Disk disk, Path directory) throws IOException {
+    migration.writeTo(disk, directory, new SplittableRandom(1), index -> {});
+  }
+
+  private GroupBuilder<byte[], Long> group(String node, Counters counters, Path directory)
+      throws RaftException {
+    RaftHost host =
+        RaftHost.builder()
+            .cluster(CLUSTER)
+            .node(NodeId.of(node))
+            .transport(network.transport(address(node)))
+            .open();
+    hosts.add(host);
+    return host.group(GROUP, counters)
+        .commands(Codec.bytes())
+        .replies(Codec.int64())
+        .directory(directory);
+  }
+
+  private static String address(String node) {
+    return "127.0.0.1:1710" + node.substring(1);
+  }
+
+  private static void awaitCurrent(RaftNode<byte[], Long> node) {
+    Polling.await().until(() -> node.read(new byte[0]).join() instanceof Outcome.Committed);
+  }
+
+  private ByteBuffer read(String file) throws IOException {
+    return ByteBuffer.wrap(Files.readAllBytes(old.resolve(file))).order(ByteOrder.LITTLE_ENDIAN);
+  }
+
+  private void flipByte(String file, int offset) throws IOException {
+    byte[] bytes = Files.readAllBytes(old.resolve(file));
+    bytes[offset] ^= 1;
+    Files.write(old.resolve(file), bytes);
+  }
+
+  /** Returns the offset of the last block header (docs/design/log-format.md). */
+  private static int lastBlock(ByteBuffer segment) {
+    int offset = segment.limit() - 512;
+    while (segment.getInt(offset) != BLOCK_MAGIC) {
+      offset -= 512;
+    }
+    return offset;
+  }
+}
