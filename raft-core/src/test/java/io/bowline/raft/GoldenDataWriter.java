@@ -98,7 +98,8 @@ final class GoldenDataWriter {
               .bootstrap(alone("n1"));
       GoldenHost.read(node);
       FoundingId id = requireNonNull(node.status().join().founding().founding());
-      assertThat(directory.destroy(destroyed, id).join()).isEmpty();
+      assertThat(directory.destroy(destroyed, id, node.status().join().incarnation()).join())
+          .isEmpty();
     }
     try (GoldenHost n1 = new GoldenHost(network, "n1")) {
       HostDirectory copy = n1.hostDirectory(copy("host"));
