@@ -258,7 +258,8 @@ public final class GroupBuilder<C, R> {
 
   private Opening resuming() {
     return place ->
-        place.resume(host.cluster(), group, host.node(), host.environment().random("epoch"));
+        (place instanceof SegmentedStorage own ? own.withApplicationLevel(applicationLevel) : place)
+            .resume(host.cluster(), group, host.node(), host.environment().random("epoch"));
   }
 
   private void check(Membership initial) {

@@ -151,9 +151,35 @@ class ApplicationLevelTest {
     }
   }
 
+  private void assertOldVersionIsRefusedWithoutWriting(Noting machine) {
+    long written = disk.written();
+    assertThatThrownBy(group(machine, 1)::resume)
+        .isInstanceOf(RaftException.class)
+        .hasMessageContainingAll(WORDS);
+    assertThat(disk.written()).isEqualTo(written);
+  }
+
+  @Test
+  void oldVersionIsRefusedWhenTheLogRecordsTheCommitOfTheRaise() throws RaftException {
+    raised(new Noting(), false);
+
+    assertOldVersionIsRefusedWithoutWriting(new Noting());
+
+    goesOn(new Noting(), "a at 1", "b at 1", "c at 2", "d at 2");
+  }
+
   @Test
   void fromTheLogAnOldOneHaltsJustBeforeTheRaise() throws RaftException {
-    long raise = raised(new Noting(), false);
+    try (RaftNode<String, Long> node = group(new Noting(), 1).bootstrap(ALONE)) {
+      commit(node, "a");
+    }
+    long raise;
+    try (RaftNode<String, Long> node = group(new Noting(), 2).resume()) {
+      commit(node, "b");
+      // No later write records that the raise was committed.
+      raise = ((MembershipOutcome.Done) node.admin().raiseApplicationLevel(2).join()).index();
+    }
+    applied.clear();
 
     try (RaftNode<String, Long> old = group(new Noting(), 1).resume()) {
       NodeStatus halted = soon().until(() -> old.status().join(), s -> s.haltedBecause() != null);
@@ -162,16 +188,14 @@ class ApplicationLevelTest {
       assertThat(old.applicationLevel()).isEqualTo(1);
     }
 
-    goesOn(new Noting(), "a at 1", "b at 1", "a at 1", "b at 1", "c at 2", "d at 2");
+    goesOn(new Noting(), "a at 1", "b at 1", "a at 1", "b at 1", "d at 2");
   }
 
   @Test
   void fromASnapshotAnOldOneIsGivenNothing() throws RaftException {
     raised(new Noting(), true);
 
-    assertThatThrownBy(group(new Noting(), 1)::resume)
-        .isInstanceOf(RaftException.class)
-        .hasMessageContainingAll(WORDS);
+    assertOldVersionIsRefusedWithoutWriting(new Noting());
 
     goesOn(new Noting(), "restored", "d at 2");
   }
@@ -181,7 +205,7 @@ class ApplicationLevelTest {
     Durable machine = new Durable();
     raised(machine, false);
 
-    assertThatThrownBy(group(machine, 1)::resume).hasMessageContainingAll(WORDS);
+    assertOldVersionIsRefusedWithoutWriting(machine);
 
     goesOn(machine, "d at 2");
   }
@@ -193,7 +217,7 @@ class ApplicationLevelTest {
       assertThat(node.applicationLevel()).isEqualTo(2);
     }
 
-    assertThatThrownBy(group(new Noting(), 1)::resume).hasMessageContainingAll(WORDS);
+    assertOldVersionIsRefusedWithoutWriting(new Noting());
 
     goesOn(new Noting(), "a at 2", "a at 2", "d at 2");
   }
