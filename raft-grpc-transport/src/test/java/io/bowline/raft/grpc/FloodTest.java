@@ -27,6 +27,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * served. What they cost under load is measured by {@code bench strangers}.
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: binds to 127.0.0.66")
+@Tag("slow")
 class FloodTest {
   private static final String STRANGER = "127.0.0.66";
   private static final String REQUESTS = Methods.CLIENT + "/" + Methods.REQUESTS;
@@ -273,12 +275,13 @@ class FloodTest {
         Stream.generate(GrpcClientTransport::plaintext).limit(connections).toList();
     open.addAll(transports);
     List<Told> all = Stream.generate(Told::new).limit(40).toList();
-    List<ClientTransport.Connection> streams =
-        IntStream.range(0, all.size())
-            .mapToObj(
-                i -> transports.get(i % connections).connect(node.transport.address(), all.get(i)))
-            .toList();
-    await().until(() -> all.stream().allMatch(told -> told.opened));
+    // Connect one at a time: a new address may have only 16 connections that await their hello.
+    List<ClientTransport.Connection> streams = new ArrayList<>();
+    for (Told told : all) {
+      streams.add(
+          transports.get(streams.size() % connections).connect(node.transport.address(), told));
+      await().until(() -> told.opened);
+    }
     List<ClientRequest> large =
         List.of(
             new ClientRequest.Query(1, TestHost.GROUP, 1_000_000, Payload.of(new byte[4 << 20])));

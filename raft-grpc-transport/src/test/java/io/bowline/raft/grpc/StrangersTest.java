@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -303,6 +304,7 @@ class StrangersTest {
   }
 
   @Test
+  @Tag("slow")
   void aStreamEndsWithItsCertificate() throws Exception {
     TestHost node = node("n1", builder -> builder);
     Held brief =
