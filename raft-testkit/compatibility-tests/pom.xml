@@ -1,0 +1,38 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <parent><groupId>io.bowline</groupId><artifactId>bowline-parent</artifactId><version>0.1.0-SNAPSHOT</version><relativePath>../../pom.xml</relativePath></parent>
+  <artifactId>raft-compatibility-tests</artifactId>
+  <name>Bowline :: compatibility tests</name>
+  <properties>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <jar.skipIfEmpty>true</jar.skipIfEmpty>
+  </properties>
+  <dependencies>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-core</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-testkit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-spring-boot-starter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-tools</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-counter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-shards</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-bench</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
+    <!-- Optional dependencies that appear in public signatures. -->
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>net.jqwik</groupId><artifactId>jqwik-api</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-api</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><version>${spring-boot.oldest.version}</version><scope>test</scope></dependency>
+  </dependencies>
+  <build><plugins>
+    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
+      <!-- The released version is built with the same Maven and local repository. -->
+      <configuration><systemPropertyVariables>
+        <maven.home>${maven.home}</maven.home>
+        <maven.repo.local>${settings.localRepository}</maven.repo.local>
+      </systemPropertyVariables></configuration></plugin>
+  </plugins></build>
+</project>

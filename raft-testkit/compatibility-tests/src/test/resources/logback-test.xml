@@ -1,0 +1,8 @@
+<configuration>
+  <!-- Child processes answer the tests on standard output. -->
+  <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
+    <target>System.err</target>
+    <encoder><pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} - %msg%n</pattern></encoder>
+  </appender>
+  <root level="INFO"><appender-ref ref="stderr"/></root>
+</configuration>
