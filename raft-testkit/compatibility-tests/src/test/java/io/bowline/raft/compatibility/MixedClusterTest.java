@@ -1,0 +1,170 @@
+package io.bowline.raft.compatibility;
+
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.examples.lab.NodeProcess;
+import io.bowline.raft.examples.lab.Ports;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Upgrades a three-node cluster from the last release to this build and rolls it back, one node at
+ * a time. A client of each version writes and reads throughout.
+ */
+@Tag("slow")
+class MixedClusterTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final int NODES = 3;
+
+  private enum Version {
+    RELEASED,
+    CURRENT
+  }
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path directory;
+
+  private final Map<Integer, NodeProcess> nodes = new TreeMap<>();
+  private final Map<Version, NodeProcess> clients = new EnumMap<>(Version.class);
+  private final List<NodeProcess> started = new ArrayList<>();
+  private String releasedClassPath;
+  private String addresses;
+
+  @AfterEach
+  void killProcesses() {
+    started.forEach(NodeProcess::kill);
+  }
+
+  @Test
+  void rollingUpgradeAndRollbackApplyEveryWriteOnce() throws Exception {
+    releasedClassPath = ReleasedBuild.classPath();
+    addresses = Ports.free(NODES).stream().map(port -> "127.0.0.1:" + port).collect(joining(","));
+    for (int id = 0; id < NODES; id++) {
+      startNode(id, Version.RELEASED);
+    }
+    for (Version version : Version.values()) {
+      clients.put(version, start(version, "client", version.name()));
+    }
+    awaitProgress();
+
+    rollTo(Version.CURRENT);
+    rollTo(Version.RELEASED);
+
+    clients.forEach(
+        (version, client) -> {
+          long acknowledged = number(client, "stop");
+          for (NodeProcess node : nodes.values()) {
+            await()
+                .atMost(TIMEOUT)
+                .untilAsserted(
+                    () -> assertThat(number(node, "count " + version)).isEqualTo(acknowledged));
+          }
+        });
+  }
+
+  private void rollTo(Version version) throws IOException {
+    for (int id = 0; id < NODES; id++) {
+      // Leave a snapshot and a log tail for the other version to read.
+      assertThat(ask(nodes.get(id), "snapshot")).startsWith("Taken");
+      awaitProgress();
+      if (id == 1) {
+        nodes.get(id).kill(); // One node per pass also needs crash recovery.
+      } else {
+        nodes.get(id).close();
+      }
+      startNode(id, version);
+      awaitProgress();
+      assertThat(number(nodes.get(id), "restores")).isPositive();
+
+      // While the versions are mixed, these two nodes run different ones.
+      makeLeader(id);
+      makeLeader((id + 1) % NODES);
+    }
+  }
+
+  private void makeLeader(int id) {
+    await("n" + id + " leads")
+        .atMost(TIMEOUT)
+        .until(
+            () -> {
+              nodes.values().stream()
+                  .filter(this::isLeader)
+                  .findFirst()
+                  .ifPresent(leader -> ask(leader, "transfer n" + id));
+              return isLeader(nodes.get(id));
+            });
+    awaitProgress();
+  }
+
+  private boolean isLeader(NodeProcess node) {
+    return Boolean.parseBoolean(ask(node, "isLeader"));
+  }
+
+  /** Waits until every node has applied new writes from both clients. */
+  private void awaitProgress() {
+    clients.forEach(
+        (version, client) -> {
+          long target = number(client, "acknowledged") + 20;
+          await("writes of the " + version + " client; logs are in " + directory)
+              .atMost(TIMEOUT)
+              .until(
+                  () ->
+                      number(client, "acknowledged") >= target
+                          && nodes.values().stream()
+                              .allMatch(node -> number(node, "count " + version) >= target));
+        });
+  }
+
+  private void startNode(int id, Version version) throws IOException {
+    nodes.put(id, start(version, "node", Integer.toString(id)));
+  }
+
+  private NodeProcess start(Version version, String role, String id) throws IOException {
+    boolean released = version == Version.RELEASED;
+    List<String> command =
+        List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-Xmx256m",
+            "-cp",
+            released ? releasedClassPath : System.getProperty("java.class.path"),
+            CounterProcess.class.getName(),
+            role,
+            id,
+            addresses,
+            directory.resolve(id).toString());
+    NodeProcess process = NodeProcess.start(command, directory.resolve(role + "-" + id + ".log"));
+    started.add(process);
+    Path library = Path.of(URI.create(ask(process, "library")));
+    assertThat(library.startsWith(ReleasedBuild.DIRECTORY))
+        .as("%s is the released build", library)
+        .isEqualTo(released);
+    return process;
+  }
+
+  private long number(NodeProcess process, String request) {
+    return Long.parseLong(ask(process, request));
+  }
+
+  private String ask(NodeProcess process, String request) {
+    return process
+        .ask(request, TIMEOUT)
+        .orElseThrow(
+            () -> new AssertionError("no answer to '" + request + "'; logs are in " + directory));
+  }
+}
