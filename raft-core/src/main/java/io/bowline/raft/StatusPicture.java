@@ -18,6 +18,8 @@ import java.util.Optional;
 record StatusPicture(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftConfig config) {
 
   NodeStatus status() {
+    // Read the halt reason first, so that it is never paired with an applied index from before it.
+    String haltReason = runtime.haltedBecause();
     return new NodeStatus(
         core.self(),
         core.role(),
@@ -37,7 +39,7 @@ record StatusPicture(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftCo
         snapshots(),
         service(),
         runtime.observer().incarnation(),
-        runtime.haltedBecause());
+        haltReason);
   }
 
   private ServiceStatus service() {
