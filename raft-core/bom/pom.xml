@@ -17,6 +17,8 @@
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-testkit</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>bowline-cli</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>bowline-testkit-cli</artifactId><version>${project.version}</version></dependency>
   </dependencies></dependencyManagement>
   <!-- for goals that are run on the whole reactor -->
   <build><pluginManagement><plugins>

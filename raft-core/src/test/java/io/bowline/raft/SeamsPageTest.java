@@ -154,6 +154,7 @@ class SeamsPageTest {
             "raft-grpc-transport/src/test/java",
             "raft-testkit/src/test/java",
             "raft-testkit/src/main/java/io/bowline/raft/testkit/junit",
+            "raft-testkit/system-tests/src/test/java",
             "raft-examples/counter/src/test/java")) {
       try (Stream<Path> all = Files.walk(ROOT.resolve(root))) {
         for (Path file : all.filter(path -> path.toString().endsWith(".java")).toList()) {

@@ -1,35 +1,26 @@
 package io.bowline.raft.examples.tools;
 
+import io.bowline.raft.cli.OperatorCommands;
+import io.bowline.raft.testkit.cli.TestkitCommands;
 import java.util.regex.Pattern;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
-/** Bowline's tools, by the name of what they do. */
+/** Launches any operator or testkit command. */
 @Command(
     name = "tools",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {
-      AdminCommand.class,
-      DoctorCommand.class,
-      SimulateCommand.class,
-      HuntCommand.class,
-      MutantsCommand.class,
-      SpeedCommand.class,
-      FoundingCommand.class,
-      SnapshotCommand.class,
-      LogCommand.class,
-      RenewCommand.class,
-      RecoverCommand.class,
-      RestoreCommand.class,
-      MigrateCommand.class,
-      AutoComplete.GenerateCompletion.class
-    },
+    subcommands = AutoComplete.GenerateCompletion.class,
     description = "An operator's work on running nodes and stopped directories, and the simulator.")
 final class ToolsMain {
   private static final Pattern QUOTED = Pattern.compile("\"([^\"]*)\"|'([^']*)'");
   private static final Pattern WORD = Pattern.compile("(?:" + QUOTED.pattern() + "|\\S)++");
+
+  @Mixin OperatorCommands operatorCommands = new OperatorCommands();
+  @Mixin TestkitCommands testkitCommands = new TestkitCommands();
 
   private ToolsMain() {}
 

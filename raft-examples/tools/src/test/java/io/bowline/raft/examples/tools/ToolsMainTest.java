@@ -16,6 +16,8 @@ class ToolsMainTest {
 
   @Test
   void splitsSingleArgumentOutsideQuotes() {
+    assertThat(ToolsMain.words(new String[] {"simulate --seeds  1..2"}))
+        .containsExactly("simulate", "--seeds", "1..2");
     assertThat(ToolsMain.words(new String[] {" describe  \"rack=row 4\" zone='a $1' it's"}))
         .containsExactly("describe", "rack=row 4", "zone=a $1", "it's");
   }

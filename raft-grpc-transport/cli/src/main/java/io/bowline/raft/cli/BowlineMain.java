@@ -1,0 +1,30 @@
+package io.bowline.raft.cli;
+
+import picocli.AutoComplete;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Entry point of the {@code bowline} command. */
+@Command(
+    name = "bowline",
+    mixinStandardHelpOptions = true,
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = AutoComplete.GenerateCompletion.class,
+    description = "Administers running nodes and the data directories of stopped nodes.")
+final class BowlineMain {
+  @Mixin OperatorCommands commands = new OperatorCommands();
+
+  private BowlineMain() {}
+
+  public static void main(String[] args) {
+    // A logback.xml at the root of this jar would also configure programs that embed the live view.
+    System.getProperties()
+        .putIfAbsent("logback.configurationFile", "io/bowline/raft/cli/logback.xml");
+    System.exit(commandLine().execute(args));
+  }
+
+  static CommandLine commandLine() {
+    return new CommandLine(new BowlineMain());
+  }
+}

@@ -1,0 +1,46 @@
+package io.bowline.raft.cli;
+
+import com.google.gson.GsonBuilder;
+import io.bowline.raft.grpc.Survey;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Prints a {@link Diagnosis}. */
+@Command(
+    name = "doctor",
+    mixinStandardHelpOptions = true,
+    description = "Asks all members, and says what is wrong.",
+    footer = "Exit code: 0 nothing, 1 something, 2 wrong usage, 4 nobody answers.")
+final class DoctorCommand implements Callable<Integer> {
+  @Mixin Remote remote = new Remote();
+  @Mixin Watch watch = new Watch();
+
+  @Override
+  public Integer call() throws InterruptedException {
+    return watch.each(remote, this::print);
+  }
+
+  private int print(Survey survey) {
+    if (survey.hosts().isEmpty()) {
+      return remote.tell(Errand.silence(survey));
+    }
+    List<String> findings = Diagnosis.of(survey);
+    if (remote.isJson()) {
+      Terminal.println(
+          new GsonBuilder().disableHtmlEscaping().create().toJson(Map.of("findings", findings)));
+    } else {
+      findings.forEach(finding -> Terminal.println("- " + finding));
+      Terminal.println(
+          "nodes that answer: "
+              + survey.hosts().size()
+              + ", groups: "
+              + survey.groups().size()
+              + ", findings: "
+              + (findings.isEmpty() ? "none" : findings.size()));
+    }
+    return findings.isEmpty() ? Remote.DONE : Remote.REFUSED;
+  }
+}

@@ -1,0 +1,187 @@
+package io.bowline.raft.cli;
+
+import io.bowline.raft.grpc.GrpcAdmin;
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.grpc.proto.CatchUpView;
+import io.bowline.raft.grpc.proto.GroupView;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** One request on its way to whoever leads, for as long as it may take. */
+final class Errand {
+  static final String NO_ANSWER = "NO_ANSWER";
+
+  /** Beyond its time, for the node's own word on it. */
+  private static final Duration GRACE = Duration.ofSeconds(10);
+
+  private static final long PAUSE_MILLIS = 200;
+
+  private final Remote remote;
+  private final GrpcAdmin admin;
+  private final Duration within;
+  private final long beganNanos = System.nanoTime();
+  private volatile String news = "";
+
+  /** Of the last attempt, if what it asked may be done. */
+  private @Nullable AdminOutcome unknown;
+
+  private long readIndex;
+
+  Errand(Remote remote, GrpcAdmin admin, Duration within) {
+    this.remote = remote;
+    this.admin = admin;
+    this.within = within;
+  }
+
+  static AdminOutcome refused(String reason, String message) {
+    return AdminOutcome.newBuilder()
+        .setKind(AdminOutcome.Kind.REFUSED)
+        .setReason(reason)
+        .setMessage(message)
+        .build();
+  }
+
+  /** Why nobody has given a status. */
+  static AdminOutcome silence(Survey survey) {
+    return refused(
+        NO_ANSWER,
+        survey.answers().stream()
+                .map(answer -> answer.address() + ": " + answer.failure())
+                .collect(Collectors.joining("; "))
+            + "; check --nodes and --tls");
+  }
+
+  /** Is shown each second while the request runs. */
+  void news(String line) {
+    news = line;
+  }
+
+  /**
+   * The request is made of the leader's picture. A change that may be done is asked again under the
+   * index that it was first asked with, so it is done once.
+   */
+  AdminOutcome run(Function<GroupView, AdminRequest.Builder> request, GrpcAdmin.Receiver parts)
+      throws InterruptedException {
+    while (true) {
+      AdminOutcome outcome = attempt(request, parts);
+      boolean mayPass =
+          unknown != null || Set.of("NOT_LEADER", "NOT_READY").contains(outcome.getReason());
+      if (!mayPass || remote.only || left().toMillis() < 2 * PAUSE_MILLIS) {
+        return unknown == null ? outcome : unknown;
+      }
+      Thread.sleep(PAUSE_MILLIS);
+    }
+  }
+
+  private Duration left() {
+    return within.minusNanos(System.nanoTime() - beganNanos);
+  }
+
+  private AdminOutcome attempt(
+      Function<GroupView, AdminRequest.Builder> request, GrpcAdmin.Receiver parts) {
+    Survey survey =
+        Survey.only(admin, remote.nodes().subList(0, 1), remote.group, Duration.ofSeconds(5));
+    if (!remote.only
+        && !survey.groups().values().stream().anyMatch(all -> all.get(0).group().hasMayFail())) {
+      survey = remote.survey(admin);
+    }
+    Map<String, List<Survey.Seen>> groups = survey.groups();
+    if (survey.hosts().isEmpty()) {
+      return silence(survey);
+    } else if (groups.size() > 1) {
+      throw remote.misuse(
+          "they serve " + groups.size() + " groups: name one by --group; status lists them");
+    } else if (groups.isEmpty()) {
+      return refused(
+          "NOT_SERVED",
+          "no such group is served there, or this certificate may not see it: status without --group lists those that are");
+    }
+    Survey.Seen target = groups.values().iterator().next().get(0);
+    AdminRequest.Builder asked = request.apply(target.group()).setGroup(target.group().getGroup());
+    asked.setWithinMillis(Math.max(1_000, left().toMillis()));
+    if (asked.hasChange() && !asked.getChange().hasAt()) {
+      readIndex = unknown == null ? target.group().getMembershipIndex() : readIndex;
+      asked.getChangeBuilder().setAt(readIndex);
+    }
+    AdminOutcome outcome = ask(target, asked.build(), parts);
+    if (asked.hasChange() && !Set.of("NOT_LEADER", "NOT_READY").contains(outcome.getReason())) {
+      unknown = outcome.getKind() == AdminOutcome.Kind.UNKNOWN ? outcome : null;
+    }
+    return outcome;
+  }
+
+  private AdminOutcome ask(Survey.Seen target, AdminRequest request, GrpcAdmin.Receiver parts) {
+    ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
+    Future<?> unused =
+        ticks.scheduleWithFixedDelay(
+            () -> remote.progress(progress(target)), 1, 1, TimeUnit.SECONDS);
+    try {
+      return admin
+          .ask(
+              target.address(),
+              request,
+              Duration.ofMillis(request.getWithinMillis()).plus(GRACE),
+              reply -> {
+                if (reply.hasProgress()) {
+                  CatchUpView now = reply.getProgress();
+                  news(
+                      now.getId()
+                          + " catches up: "
+                          + Table.bytes(now.getBytes())
+                          + " sent, "
+                          + Table.bytes(now.getBytesPerSecond())
+                          + " a second, "
+                          + now.getLagEntries()
+                          + " entries to go");
+                } else {
+                  parts.accept(reply);
+                }
+              })
+          .getOutcome();
+    } catch (IOException e) {
+      String wayOut =
+          request.hasChange()
+              ? "ask again with --at " + request.getChange().getAt()
+              : "look at the status, and ask again";
+      return AdminOutcome.newBuilder()
+          .setKind(AdminOutcome.Kind.UNKNOWN)
+          .setIndex(request.getChange().getAt())
+          .setMessage(e.getMessage() + ": " + wayOut)
+          .build();
+    } finally {
+      ticks.shutdownNow();
+    }
+  }
+
+  private String progress(Survey.Seen target) {
+    String line = news;
+    if (line.isEmpty()) {
+      line =
+          Survey.only(
+                  admin,
+                  List.of(target.address()),
+                  target.group().getGroup(),
+                  Duration.ofSeconds(1))
+              .hosts()
+              .stream()
+              .flatMap(host -> host.getGroupsList().stream())
+              .flatMap(view -> view.getSnapshotWorkList().stream())
+              .map(StatusTables::work)
+              .findFirst()
+              .orElse("waits for " + target.host().getNode());
+    }
+    return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos) + " s: " + line;
+  }
+}

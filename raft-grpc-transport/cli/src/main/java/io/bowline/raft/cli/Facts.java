@@ -1,0 +1,52 @@
+package io.bowline.raft.cli;
+
+import com.google.gson.Gson;
+import io.bowline.raft.storage.Identity;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** What a command has found: a line for each in words, or one line of JSON for all. */
+final class Facts {
+  private static final Gson GSON = new Gson();
+
+  private final Map<String, Object> all = new LinkedHashMap<>();
+
+  /** Whose a directory is. */
+  static Facts of(Identity identity) {
+    return new Facts()
+        .add("node", identity.node())
+        .add("group", identity.group())
+        .add("cluster", identity.cluster())
+        .add("incarnation", identity.incarnation())
+        .add("state", identity.founding().state().name().toLowerCase(Locale.ROOT));
+  }
+
+  Facts add(String name, Object value) {
+    boolean isPlain = value instanceof Number || value instanceof Boolean;
+    all.put(name, isPlain ? value : value.toString());
+    return this;
+  }
+
+  /** All in one line, in words too. */
+  void printLine(boolean json) {
+    if (json) {
+      print(true);
+    } else {
+      List<String> words = new ArrayList<>();
+      all.forEach((name, value) -> words.add(name + " " + value));
+      Terminal.println(String.join("  ", words));
+    }
+  }
+
+  void print(boolean json) {
+    if (json) {
+      Terminal.println(GSON.toJson(all));
+    } else {
+      all.forEach(
+          (name, value) -> Terminal.println(String.format(Locale.ROOT, "%-12s %s", name, value)));
+    }
+  }
+}

@@ -1,0 +1,226 @@
+package io.bowline.raft.cli;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NewerFormatException;
+import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.directory.HostLogInspector;
+import io.bowline.raft.storage.directory.LogInspector;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.Spec;
+
+/** Looks at the log in a stopped node's directory. */
+@Command(
+    name = "log",
+    mixinStandardHelpOptions = true,
+    synopsisSubcommandLabel = "COMMAND",
+    description = {
+      "Reads term, vote and log in a node's directory, and changes nothing. Stop the node first.",
+      "Exit code: 0 it is whole, as far as it was read, 1 it is damaged, 2 it cannot be read."
+    })
+final class LogCommand {
+  private static final int WHOLE = 0;
+  private static final int DAMAGED = 1;
+  private static final int NOT_READ = 2;
+  private static final long BYTES_AT_ONCE = 1 << 20;
+
+  @Option(
+      names = "--json",
+      scope = ScopeType.INHERIT,
+      description = "One JSON object a line, for programs.")
+  boolean json;
+
+  @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+  @Command(description = "Says whose it is, its term and its vote; reads no entry.")
+  int info(
+      @Parameters(paramLabel = "DIR", description = "The directory that a node was given.")
+          Path directory) {
+    LogInspector found = open(directory);
+    if (found == null) {
+      return NOT_READ;
+    }
+    Ballot ballot = found.ballot();
+    Facts.of(found.identity())
+        .add("term", ballot.term())
+        .add("vote", ballot.votedFor() == null ? "none" : ballot.votedFor())
+        .add("commit", found.commitIndex())
+        .print(json);
+    return WHOLE;
+  }
+
+  @Command(
+      description = {
+        "Reads all of it as the next start of the node does, and says what that start will find;",
+        "or what is damaged, and the ways out."
+      })
+  int verify(
+      @Parameters(paramLabel = "DIR", description = "The directory that a node was given.")
+          Path directory) {
+    return read(
+        directory,
+        log -> {
+          RecoveryReport report = log.report();
+          new Facts()
+              .add("first", log.firstIndex())
+              .add("last", log.lastIndex())
+              .add("segments", report.segments())
+              .add("bytes", report.bytes())
+              .add(
+                  "findings",
+                  report.findings().isEmpty() ? "none" : String.join("; ", report.findings()))
+              .add("state", "whole")
+              .print(json);
+        });
+  }
+
+  @Command(description = "Prints the entries, a line each: index, term, type, time and bytes.")
+  int dump(
+      @Parameters(paramLabel = "DIR", description = "The directory that a node was given.")
+          Path directory,
+      @Option(names = "--from", description = "The first index; default: the first that is here.")
+          long from,
+      @Option(
+              names = "--to",
+              defaultValue = "9223372036854775807",
+              description = "The last index; default: the last that is here.")
+          long to,
+      @Option(names = "--payload", description = "With each payload, in Base64.") boolean payload) {
+    return read(
+        directory,
+        log -> {
+          long next = Math.max(from, log.firstIndex());
+          long last = Math.min(to, log.lastIndex());
+          while (next <= last) {
+            EntryBatch batch = log.read(next, BYTES_AT_ONCE);
+            EntryBatch.Cursor entry = batch.cursor();
+            while (entry.next() && entry.index() <= last) {
+              print(entry, payload);
+            }
+            next = batch.lastIndex() + 1;
+          }
+        });
+  }
+
+  @Command(
+      description = {
+        "Reads all of a host directory as the next start does, and prints its groups, a line each;",
+        "or what is damaged, and the ways out."
+      })
+  int groups(@Parameters(paramLabel = "DIR", description = "A host directory.") Path directory) {
+    HostLogInspector found;
+    try {
+      found = new HostLogInspector(directory);
+    } catch (StorageException e) {
+      say(e);
+      return NOT_READ;
+    }
+    try {
+      found.read().forEach(this::print);
+      return WHOLE;
+    } catch (StorageException e) {
+      return refused(e);
+    }
+  }
+
+  private void print(StoredGroup group) {
+    Facts.of(group.identity())
+        .add("fenced", group.identity().fence() != null)
+        .add("term", group.ballot().term())
+        .add("first", group.log().before().index() + 1)
+        .add("last", group.log().last().index())
+        .add("bytes", group.bytes())
+        .printLine(json);
+  }
+
+  private void print(EntryBatch.Cursor entry, boolean withPayload) {
+    ByteBuffer payload = entry.payload();
+    Facts facts =
+        new Facts()
+            .add("index", entry.index())
+            .add("term", entry.term())
+            .add("type", entry.type())
+            .add("time", entry.time())
+            .add("bytes", payload.remaining());
+    if (entry.type() == EntryType.MEMBERSHIP) {
+      facts.add("members", Membership.decode(payload.slice()).members());
+    }
+    if (withPayload) {
+      byte[] bytes = new byte[payload.remaining()];
+      payload.slice().get(bytes);
+      facts.add("payload", Base64.getEncoder().encodeToString(bytes));
+    }
+    facts.printLine(json);
+  }
+
+  /** Looks at a log that is whole. */
+  private interface Look {
+    void at(LogInspector.Log log) throws IOException;
+  }
+
+  private int read(Path directory, Look look) {
+    LogInspector found = open(directory);
+    if (found == null) {
+      return NOT_READ;
+    }
+    try (LogInspector.Log log = found.read()) {
+      look.at(log);
+      return WHOLE;
+    } catch (IOException e) {
+      return refused(e);
+    }
+  }
+
+  private int refused(IOException e) {
+    say(e);
+    return NewerFormatException.caused(e) || isOfTheSystem(e) ? NOT_READ : DAMAGED;
+  }
+
+  /** A file that the system does not hand over may be whole. */
+  private static boolean isOfTheSystem(IOException error) {
+    for (Throwable at = error; at != null; at = at.getCause()) {
+      if (at instanceof IOException && !(at instanceof StorageException)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private @Nullable LogInspector open(Path directory) {
+    try {
+      return new LogInspector(directory);
+    } catch (StorageException e) {
+      say(
+          isOfAHost(directory)
+              ? new StorageException(directory + " is a host directory: tools log groups reads it")
+              : e);
+      return null;
+    }
+  }
+
+  private static boolean isOfAHost(Path directory) {
+    try {
+      var unused = new HostLogInspector(directory);
+      return true;
+    } catch (StorageException none) {
+      return false;
+    }
+  }
+
+  private void say(IOException e) {
+    Terminal.printError(spec, e.getMessage());
+  }
+}

@@ -1,0 +1,56 @@
+package io.bowline.raft.cli;
+
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.storage.directory.DirectoryRefusedException;
+import io.bowline.raft.storage.directory.Renewal;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Gives a stopped node's directory a new incarnation. */
+@Command(
+    name = "renew",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Gives a directory that was removed, is fenced, stays out or has lost its ballot a new",
+      "incarnation, and keeps its log. Stop the node first; start it afterwards, and add it at the",
+      "leader. Exit code: 0 it is renewed, 1 refused and unchanged, 2 it cannot be read or written."
+    })
+final class RenewCommand implements Callable<Integer> {
+  private static final int RENEWED = 0;
+  private static final int REFUSED = 1;
+  private static final int FAILED = 2;
+
+  @Parameters(paramLabel = "DIR", description = "The directory that a node was given for a group.")
+  Path directory = Path.of("");
+
+  @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+  @Override
+  public Integer call() {
+    try {
+      Renewal.Renewed renewed = Renewal.renew(new FileDisk(), directory, new SecureRandom());
+      FoundingId founding = renewed.identity().founding().id();
+      Facts.of(renewed.identity())
+          .add("was", renewed.was())
+          .add("founding", founding == null ? "none" : founding)
+          .add("last", renewed.last())
+          .add(
+              "next", "start the node; at the leader add it, or replace its id if that is a member")
+          .print(false);
+      return RENEWED;
+    } catch (DirectoryRefusedException e) {
+      Terminal.printError(spec, e.reason() + ": " + e.getMessage());
+      return REFUSED;
+    } catch (StorageException e) {
+      Terminal.printError(spec, e.getMessage());
+      return FAILED;
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package io.bowline.raft.cli;
+
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.examples.view.LiveView;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.directory.DirectoryRefusedException;
+import io.bowline.raft.storage.directory.Restoration;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.concurrent.Callable;
+import me.tongfei.progressbar.ProgressBar;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Makes the first directory of a new group of a backup. */
+@Command(
+    name = "restore",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    description = {
+      "Makes of a backup the directory of a new group with this one member; others join it.",
+      "Exit code: 0 it is restored, 1 refused and nothing is left, 2 wrong usage or no such file."
+    })
+final class RestoreCommand implements Callable<Integer> {
+  private static final int RESTORED = 0;
+  private static final int REFUSED = 1;
+  private static final int FAILED = 2;
+
+  @Parameters(
+      index = "0",
+      paramLabel = "BACKUP",
+      description = "What RaftAdmin.backup has written.")
+  Path backup = Path.of("");
+
+  @Parameters(index = "1", paramLabel = "DIR", description = "For the node; empty, or not there.")
+  Path directory = Path.of("");
+
+  @CommandLine.Mixin NewGroup made = new NewGroup();
+
+  @Option(names = "--group", required = true, description = "Its id.")
+  String group = "";
+
+  @Option(names = "--node", required = true, description = "The id of this member.")
+  String node = "";
+
+  @Option(
+      names = "--address",
+      required = true,
+      paramLabel = "HOST:PORT",
+      description = "Where it will listen.")
+  String address = "";
+
+  @Option(names = "--json", description = "For programs.")
+  boolean json;
+
+  @Option(names = "--output", description = "table, or json, which is --json.")
+  Remote.Format output = Remote.Format.table;
+
+  @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+  @Override
+  public Integer call() {
+    Restoration.Wish wish = wish();
+    String twice = made.doneBefore(backup, group);
+    if (twice != null) {
+      return refuse(twice);
+    }
+    try {
+      Restoration.Result done = restore(wish);
+      made.note(backup, group, node + " at " + address, line -> Terminal.printError(spec, line));
+      Facts.of(done.identity())
+          .add("founding", String.valueOf(done.identity().founding().id()))
+          .add("from", done.from())
+          .add("index", done.last().index())
+          .add("next", "resume this node; start the others with join, and add them")
+          .print(json || output == Remote.Format.json);
+      return RESTORED;
+    } catch (DirectoryRefusedException | StorageException e) {
+      return refuse(String.valueOf(e.getMessage()));
+    } catch (IOException e) {
+      Terminal.printError(spec, backup + " cannot be read: " + e);
+      return FAILED;
+    }
+  }
+
+  private int refuse(String why) {
+    if (output == Remote.Format.json) {
+      Terminal.println(LiveView.json(Errand.refused("NOT_RESTORED", why)));
+    } else {
+      Terminal.printError(spec, why);
+    }
+    return REFUSED;
+  }
+
+  private Restoration.Result restore(Restoration.Wish wish) throws IOException {
+    try (InputStream in = ProgressBar.wrap(Files.newInputStream(backup), "restore")) {
+      return Restoration.restore(in, new FileDisk(), directory, wish, new SecureRandom());
+    }
+  }
+
+  private Restoration.Wish wish() {
+    try {
+
+      return new Restoration.Wish(
+          ClusterId.of(made.cluster), GroupId.of(group), NodeId.of(node), address, made.settings());
+    } catch (IllegalArgumentException e) {
+      throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
+    }
+  }
+}

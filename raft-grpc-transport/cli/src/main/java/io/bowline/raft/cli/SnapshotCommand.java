@@ -1,0 +1,77 @@
+package io.bowline.raft.cli;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.storage.snapshot.SnapshotInspector;
+import io.bowline.raft.storage.snapshot.SnapshotInspector.Found;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Looks at the snapshots in a node's directory. */
+@Command(
+    name = "snapshot",
+    mixinStandardHelpOptions = true,
+    synopsisSubcommandLabel = "COMMAND",
+    description = {
+      "Reads the snapshots in a node's directory, and changes nothing; the node may run. Exit"
+          + " code:",
+      "0 there is one and all are whole, 1 one of them is damaged, 2 there is none or it cannot be",
+      "read."
+    })
+final class SnapshotCommand {
+  private static final int WHOLE = 0;
+  private static final int DAMAGED = 1;
+  private static final int NOT_READ = 2;
+
+  @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+  @Command(description = "Says what each stands for; reads their beginnings only.")
+  int info(
+      @Parameters(paramLabel = "DIR", description = "The directory that a node was given.")
+          Path directory) {
+    return look(directory, false);
+  }
+
+  @Command(description = "Reads all of each, and every checksum in it.")
+  int verify(
+      @Parameters(paramLabel = "DIR", description = "The directory that a node was given.")
+          Path directory) {
+    return look(directory, true);
+  }
+
+  private int look(Path directory, boolean verifies) {
+    List<Found> all;
+    try {
+      all = SnapshotInspector.look(directory, verifies);
+    } catch (StorageException e) {
+      Terminal.printError(spec, e.getMessage());
+      return NOT_READ;
+    }
+    if (all.isEmpty()) {
+      Terminal.printError(spec, directory + " holds no snapshot");
+      return NOT_READ;
+    }
+    all.forEach(found -> print(found, verifies));
+    return all.stream().allMatch(found -> found.damage() == null) ? WHOLE : DAMAGED;
+  }
+
+  private static void print(Found found, boolean verifies) {
+    SnapshotMeta meta = found.meta();
+    Facts facts = new Facts().add("snapshot", found.last()).add("bytes", found.bytes());
+    if (meta != null) {
+      facts
+          .add("id", meta.id())
+          .add(
+              "membership", meta.membership().id() + " " + meta.membership().membership().members())
+          .add("level", meta.membership().membership().settings().featureLevel());
+    }
+    String damage = found.damage();
+    facts
+        .add("state", damage != null ? damage : verifies ? "whole" : "its beginning is whole")
+        .print(false);
+  }
+}

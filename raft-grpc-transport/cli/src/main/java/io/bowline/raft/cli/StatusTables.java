@@ -1,0 +1,136 @@
+package io.bowline.raft.cli;
+
+import io.bowline.raft.examples.view.LiveView;
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.AdminEvent;
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.MemberView;
+import io.bowline.raft.grpc.proto.ReplicationView;
+import io.bowline.raft.grpc.proto.SnapshotWorkView;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+
+/** Prints what a survey has found. */
+final class StatusTables {
+  private StatusTables() {}
+
+  /** Each node's own word; the exit code. */
+  static int status(Remote remote, Survey survey) {
+    if (survey.hosts().isEmpty()) {
+      return remote.tell(Errand.silence(survey));
+    } else if (remote.isJson()) {
+      Terminal.println(LiveView.json(survey));
+      return Remote.DONE;
+    }
+    Table nodes =
+        new Table("GROUP NODE ROLE TERM LEADER COMMIT APPLIED LOG SNAPSHOT SESSIONS HEALTH");
+    List<String> notes = new ArrayList<>();
+    survey.groups().values().stream()
+        .flatMap(all -> all.stream().sorted(Comparator.comparing(seen -> seen.host().getNode())))
+        .forEach(
+            seen -> {
+              GroupView view = seen.group();
+              nodes.add(
+                  view.getGroup(),
+                  seen.host().getNode(),
+                  lower(view.getRole()),
+                  view.getTerm(),
+                  view.getLeader(),
+                  view.getCommitIndex(),
+                  view.getApplied(),
+                  Table.bytes(view.getLogBytes()),
+                  view.getSnapshotIndex() == 0
+                      ? ""
+                      : Table.bytes(view.getSnapshotBytes()) + " at " + view.getSnapshotIndex(),
+                  view.getSessions(),
+                  view.getTrouble().isEmpty() ? "serves" : view.getTrouble());
+              String who = view.getGroup() + " " + seen.host().getNode();
+              view.getSnapshotWorkList().forEach(work -> notes.add(who + ": " + work(work)));
+              view.getRefusedList()
+                  .forEach(
+                      sum ->
+                          notes.add(
+                              who
+                                  + " has refused "
+                                  + sum.getCount()
+                                  + " as "
+                                  + sum.getReason()
+                                  + ", last: "
+                                  + sum.getLast()));
+            });
+    survey.answers().stream()
+        .filter(answer -> answer.host() == null)
+        .forEach(answer -> notes.add(answer.address() + " does not answer: " + answer.failure()));
+    nodes.print();
+    notes.forEach(Terminal::println);
+    return Remote.DONE;
+  }
+
+  /** Each group as its leader sees it, or else the node that is furthest; the exit code. */
+  static int members(Remote remote, Survey survey) {
+    if (survey.hosts().isEmpty()) {
+      return remote.tell(Errand.silence(survey));
+    }
+    for (List<Survey.Seen> all : survey.groups().values()) {
+      GroupView view = all.get(0).group();
+      if (remote.isJson()) {
+        Terminal.println(LiveView.json(view));
+        continue;
+      }
+      Terminal.println(
+          "group "
+              + view.getGroup()
+              + ", membership of index "
+              + view.getMembershipIndex()
+              + (view.hasMayFail()
+                  ? ", voters that may fail: " + view.getMayFail()
+                  : ", as " + all.get(0).host().getNode() + " knows it, which does not lead"));
+      Table members = new Table("ID ROLE ADDRESS PRIORITY ATTRIBUTES STATE MATCH APPLIED LAG NOTE");
+      view.getMembersList().forEach(member -> add(members, member));
+      members.print();
+    }
+    return Remote.DONE;
+  }
+
+  private static void add(Table members, MemberView member) {
+    ReplicationView seen = member.getReplication();
+    boolean known = member.hasReplication();
+    members.add(
+        member.getId(),
+        lower(member.getRole()),
+        member.getAddress(),
+        member.getPriority(),
+        String.join(",", member.getAttributesList()),
+        known && !seen.getAlive() ? "silent" : lower(seen.getState()),
+        known ? seen.getMatchIndex() : "",
+        known ? seen.getApplied() : "",
+        known ? seen.getLagEntries() + " (" + Table.bytes(seen.getLagBytes()) + ")" : "",
+        seen.hasTransfer() ? work(seen.getTransfer()) : seen.getTrouble());
+  }
+
+  static String work(SnapshotWorkView work) {
+    return lower(work.getKind())
+        + " the snapshot of index "
+        + work.getIndex()
+        + ", "
+        + Table.bytes(work.getDoneBytes())
+        + (work.getTotalBytes() == 0 ? "" : " of " + Table.bytes(work.getTotalBytes()));
+  }
+
+  static String event(AdminEvent event) {
+    return String.join(
+        " ",
+        Instant.ofEpochMilli(event.getMillis()).toString(),
+        event.getGroup(),
+        event.getNode(),
+        lower(event.getKind()) + ":",
+        event.getText());
+  }
+
+  private static String lower(String word) {
+    return word.toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,82 @@
+package io.bowline.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.bowline.raft.examples.lab.Authority;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.AutoComplete;
+
+/** The short form of {@link AdminTourTest}: two hosts in this process. */
+class AdminCommandTest {
+  @TempDir Path directory;
+
+  /** Older versions and LibreSSL lack {@code x509 -copy_extensions}. */
+  private static boolean hasOpenSsl3() {
+    try (BufferedReader output = new ProcessBuilder("openssl", "version").start().inputReader()) {
+      return output.lines().anyMatch(line -> line.matches("OpenSSL [3-9].*"));
+    } catch (IOException notInstalled) {
+      return false;
+    }
+  }
+
+  private static String run(int exit, String command) {
+    Output output = Output.of(command.split(" ", -1));
+    assertThat(output.exit()).as("%s: %s", command, output).isEqualTo(exit);
+    return output.out() + output.err();
+  }
+
+  @Test
+  @Tag("slow")
+  void aGroupGrowsHandsOverAndIsBackedUp() throws Exception {
+    assumeTrue(hasOpenSsl3(), "needs OpenSSL 3 or newer");
+    Authority authority = new Authority(directory.resolve("shop-tls"), "shop");
+    authority.issue("node/n1");
+    authority.issue("node/n2");
+    try (TourHost n1 = new TourHost(directory, "shop", "n1", "127.0.0.1:0");
+        TourHost n2 = new TourHost(directory, "shop", "n2", "127.0.0.1:0")) {
+      String at = " --nodes " + n1.host.address() + " --tls " + authority.issue("admin/ann");
+      n1.obey("found g n1=" + n1.host.address());
+      n2.obey("join g");
+
+      assertThat(run(0, "admin add n2 " + n2.host.address() + at)).contains("n2 VOTER");
+      assertThat(run(0, "admin hand-over" + at)).contains("n2 leads in term", "n1 leads no group");
+      assertThat(run(1, "admin remove n9 --output json" + at))
+          .as("by the leader, which it has found")
+          .contains("\"reason\":\"UNKNOWN_MEMBER\"");
+      assertThat(run(0, "admin status" + at)).containsPattern("g +n2 +leader");
+      assertThat(run(1, "doctor" + at)).contains("one more of its 2 voters");
+      run(0, "admin backup " + directory + "/backup" + at);
+      String restore =
+          "restore --cluster copy --group g --node n1 --address there:1 "
+              + directory
+              + "/backup "
+              + directory;
+      assertThat(run(0, "admin restore " + directory + "/backup --cluster shop --group h" + at))
+          .contains("founded anew");
+      assertThat(run(0, "admin members --group h" + at)).contains("group h", "n1");
+      run(0, restore + "/first");
+      assertThat(run(1, restore + "/second"))
+          .contains("was restored as this cluster and group before");
+    }
+  }
+
+  @Test
+  void whatIsMissingIsSaidWithTheWayOut() {
+    assertThat(run(2, "admin status --plaintext")).contains("give --nodes");
+    assertThat(run(2, "admin status --nodes a:1")).contains("or --plaintext");
+    assertThat(run(4, "admin --plaintext --nodes 127.0.0.1:1 snapshot"))
+        .contains("nobody listens there", "check --nodes");
+  }
+
+  @Test
+  void theShellCompletesEachCommand() {
+    assertThat(AutoComplete.bash("bowline", BowlineMain.commandLine()))
+        .contains("raise-application-level", "--within-bytes", "generate-completion");
+  }
+}

@@ -1,0 +1,215 @@
+package io.bowline.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.examples.lab.Authority;
+import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.grpc.proto.SettingsView;
+import io.bowline.raft.model.BackupOutcome;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.model.TransferOutcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Each command and each refusal, against three processes with TLS under an open load of {@code
+ * -Dtour.rate} writes a second. It writes what was printed to {@code target}, of which the pages
+ * docs/operations/admin-tour*.md are copies.
+ */
+@Tag("long")
+@Timeout(600)
+class AdminTourTest {
+  private static final int RATE = Integer.getInteger("tour.rate", 2_000);
+
+  @TempDir Path directory;
+
+  @SuppressWarnings("NullAway.Init") // by the test, for its format
+  private Tour tour;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"table", "json"})
+  void noWriteFailsAndTheBackupHasWhatWasAcknowledged(String format) throws Exception {
+    try (Tour open = new Tour(directory, format)) {
+      tour = open;
+      tour.found("orders", 3);
+      try (TourLoad load =
+          new TourLoad(
+              tour.nodes.addresses(),
+              Authority.tls(tour.authority.directory().resolve("client/shop")),
+              RATE)) {
+        looksAndLeaders();
+        long index = backup();
+        members();
+        TourRefusals refusals = new TourRefusals(tour);
+        refusals.mistakes();
+        refusals.strangers();
+        refusals.silentMembers();
+        refusals.snapshots();
+        refusals.limits();
+        long writes = load.end();
+        restore(load.countsAt(index));
+        write(format, writes);
+      }
+      assertThat(tour.refusals)
+          .containsAll(all("change", MembershipOutcome.Reason.values()))
+          .containsAll(all("transfer", TransferOutcome.Reason.values()))
+          .containsAll(all("snapshot", SnapshotOutcome.Reason.values()))
+          .containsAll(all("backup", BackupOutcome.Reason.values()));
+      assertThat(BowlineMain.commandLine().getSubcommands().get("admin"))
+          .isNotNull()
+          .satisfies(
+              admin ->
+                  assertThat(admin.getSubcommands().keySet())
+                      .allMatch(name -> tour.page.indexOf("$ tools admin " + name) > 0));
+    }
+  }
+
+  private static List<String> all(String command, Enum<?>[] reasons) {
+    return Stream.of(reasons).map(reason -> command + " " + reason).toList();
+  }
+
+  private void looksAndLeaders() {
+    tour.section(
+        "To look, and to move the leader",
+        "The environment has `BOWLINE_NODES`, which names n1, and `BOWLINE_TLS`.");
+    tour.done("status", "leader", "follower", "n3");
+    tour.done("members --watch 2", "replicate", "n3");
+    tour.run("doctor", 0, "findings");
+    tour.done("view --port 0 --watch 1", "http://localhost:");
+    CompletableFuture<Output> events = tour.beside("admin events --watch 6");
+    await().pollDelay(Duration.ofSeconds(2)).until(() -> true); // nothing tells that it listens
+    tour.done("transfer n2", "n2 leads");
+    tour.done("hand-over --nodes " + tour.address(2), "leads in term", "n2 leads no group");
+    tour.done("snapshot", "a snapshot of");
+    tour.note("meanwhile, in another terminal");
+    tour.shows(
+        "admin events --watch 6", events.join(), 0, "leadership", "hands over", "taken at index");
+    tour.settle("orders");
+  }
+
+  private long backup() {
+    Matcher index =
+        Pattern.compile("up to index (\\d+)")
+            .matcher(tour.done("backup " + directory + "/orders.backup"));
+    assertThat(index.find()).isTrue();
+    return Long.parseLong(index.group(1));
+  }
+
+  private void members() throws Exception {
+    tour.section("Members and settings", "The nodes n4 to n6 are started with `join`.");
+    String fourth = tour.guest("n4", "orders").host.address();
+    tour.run(
+        "doctor --nodes " + tour.address(1) + "," + fourth,
+        1,
+        "n4 of group orders runs, and nobody counts it");
+    tour.done("add-learner n4 " + fourth, "n4 LEARNER");
+    tour.done("promote n4", "n4 VOTER");
+    tour.done("demote n4", "n4 LEARNER");
+    tour.done("describe n4 -1 zone=b");
+    tour.done("move n4 " + fourth.replace("127.0.0.1", "localhost"));
+    tour.done("members", "zone=b", "localhost");
+    tour.done("remove-learner n4");
+    tour.refused("add n4 " + fourth, "REMOVED");
+    tour.done("add n5 " + tour.guest("n5", "orders").host.address(), "n5 VOTER");
+    tour.done("replace n5 n6 " + tour.guest("n6", "orders").host.address(), "n6 VOTER");
+    tour.done("remove n6");
+    tour.done("set --sessions 20000 --lease-millis 500");
+    tour.done("raise-feature-level 1");
+    tour.done("raise-application-level 2");
+    SettingsView settings = tour.view("orders").getSettings();
+    assertThat(
+            List.of(
+                settings.getMaxSessions(),
+                settings.getLeaseBoundNanos(),
+                settings.getApplicationLevel()))
+        .containsExactly(20_000, 500_000_000L, 2);
+    tour.settle("orders");
+  }
+
+  private void restore(Map<String, Long> acknowledged) throws Exception {
+    tour.section("Restore", "The backup from above becomes the first node of another cluster.");
+    byte[] whole = Files.readAllBytes(directory.resolve("orders.backup"));
+    Files.write(directory.resolve("cut.backup"), Arrays.copyOf(whole, whole.length - 1));
+    whole[whole.length / 2] ^= 1;
+    Files.write(directory.resolve("flipped.backup"), whole);
+    String address = "127.0.0.1:" + Ports.free(1).get(0);
+    Path data = directory.resolve("copy/n1/orders");
+    String as = " --cluster copy --group orders --node n1 --address " + address;
+    for (String bad : List.of("cut", "flipped")) {
+      tour.run("restore " + directory + "/" + bad + ".backup " + data + as, 1);
+      try (Stream<Path> left = Files.walk(data)) {
+        assertThat(left.filter(Files::isRegularFile)).containsOnly(data.resolve("LOCK"));
+      }
+    }
+    String restore = "restore " + directory + "/orders.backup ";
+    tour.run(restore + directory + "/logs" + as, 1, "restore into an empty directory");
+    tour.run(restore + data + as, 0, "founding");
+    tour.run(
+        restore + directory + "/again" + as, 1, "was restored as this cluster and group before");
+    assertThat(directory.resolve("again")).doesNotExist();
+    Authority ofCopy = new Authority(directory.resolve("copy-tls"), "copy");
+    ofCopy.issue("node/n1");
+    try (TourHost copy = new TourHost(directory, "copy", "n1", address)) {
+      assertThat(copy.obey("resume orders")).isEqualTo("ok");
+      requireHolds(copy.node("orders"), acknowledged);
+      tour.note("or the backup is sent to a node that runs");
+      String to =
+          ".backup --cluster copy --group sent --nodes "
+              + address
+              + " --tls "
+              + ofCopy.issue("admin/ann");
+      String send = "restore " + directory + "/";
+      tour.refused(send + "cut" + to, "NOT_RESTORED");
+      tour.refused(send + "flipped" + to, "NOT_RESTORED");
+      tour.refused(send + "orders" + to.replace("--cluster copy", "--cluster shop"), "INVALID");
+      tour.done(send + "orders" + to, "founded anew");
+      tour.refused(send + "orders" + to, "NOT_RESTORED");
+      tour.refused(send + "cut" + to, "NOT_RESTORED");
+      requireHolds(copy.node("sent"), acknowledged);
+    }
+    assertThat(acknowledged.values()).allMatch(count -> count > 0);
+  }
+
+  private static void requireHolds(RaftNode<String, Long> node, Map<String, Long> counts) {
+    await()
+        .untilAsserted(
+            () ->
+                counts.forEach(
+                    (word, count) ->
+                        assertThat(node.read(word).join())
+                            .hasFieldOrPropertyWithValue("reply", count)));
+  }
+
+  private void write(String format, long writes) throws IOException {
+    String head =
+        String.format(
+            Locale.ROOT,
+            "# Each command and each refusal%s%n%nWritten by `AdminTourTest`, with `--output %s`; [admin.md](admin.md) explains. Three processes with TLS serve the group `orders`, to which%n"
+                + "16 clients write %,d times a second all the while. None of the %,d writes failed, and each was applied once.%n",
+            format.equals("json") ? ", as JSON" : "",
+            format,
+            RATE,
+            writes);
+    String text = head + tour.page + "```\n";
+    Files.writeString(
+        Path.of("target", format.equals("json") ? "admin-tour-json.md" : "admin-tour.md"), text);
+  }
+}

@@ -1,0 +1,143 @@
+package io.bowline.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.directory.SegmentedStorage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands renew and recover: what they print, and their exit codes. */
+class DirectoryCommandsTest {
+  private static final NodeId N1 = NodeId.of("n1");
+  private static final NodeId N2 = NodeId.of("n2");
+  private static final Membership LIST =
+      Membership.of(Member.voter(N1, "host1:1"), Member.voter(N2, "host2:1"));
+  private static final Completion DURABLE = failure -> assertThat(failure).isNull();
+
+  @TempDir Path temp;
+
+  /** Entries 1 to 4 in a block each, committed up to 2. */
+  private RaftStorage member() throws IOException {
+    RaftStorage storage =
+        new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
+            .bootstrap(ClusterId.of("shop"), GroupId.of("g"), N1, LIST, new SplittableRandom(1));
+    Incarnation own = storage.identity().incarnation();
+    storage.saveFounding(Founding.complete(LIST.naming(N1, own).naming(N2, new Incarnation(7, 8))));
+    storage.saveBallot(new Ballot(3, null), DURABLE);
+    for (int index = 1; index <= 4; index++) {
+      EntryBatch.Builder one = EntryBatch.builder(new EntryId(index, 3), 1, 9, 5);
+      storage.append(List.of(one.add(EntryType.COMMAND, new byte[9]).build()), index - 2, DURABLE);
+    }
+    return storage;
+  }
+
+  private Path segment() {
+    return temp.resolve("log/00000000000000000001.log");
+  }
+
+  private Output tools(String command) {
+    return Output.of(
+        Stream.concat(Stream.of(command.split(" ", -1)), Stream.of(temp.toString()))
+            .toArray(String[]::new));
+  }
+
+  private void ends(String command, int exit, String saying) {
+    Output output = tools(command);
+    assertThat(output.exit()).as(output.err()).isEqualTo(exit);
+    assertThat(exit == 0 ? output.out() : output.err()).contains(saying);
+  }
+
+  @Test
+  void renewSaysWhatTheDirectoryWasAndBrings() throws IOException {
+    RaftStorage running = member();
+    ends("renew", 1, "RUNNING: ");
+    running.close();
+
+    assertThat(tools("renew").out().lines())
+        .contains(
+            "state        joining",
+            "was          " + running.identity().incarnation(),
+            "founding     " + running.identity().founding().id(),
+            "last         4@3");
+
+    assertThat(tools("founding").exit()).as("it may have acknowledged writes").isEqualTo(3);
+
+    Files.write(temp.resolve("identity"), new byte[10]);
+    ends("renew", 2, "magic number");
+  }
+
+  @Test
+  void restoreRefusesWhatIsNoBackupAndWhatIsNotEmpty(@TempDir Path elsewhere) throws IOException {
+    Path text = Files.writeString(elsewhere.resolve("notes"), "these are thirty bytes of text");
+    String restore = "restore --cluster shop --group g --node n1 --address there:1 ";
+
+    ends(restore + elsewhere.resolve("none"), 2, "cannot be read");
+    ends(restore.replace("there:1", "there") + text, 2, "give host:port");
+    ends(restore + text, 1, "that is no backup");
+    member().close();
+    ends(restore + text, 1, "restore into an empty directory");
+  }
+
+  @Test
+  void recoverNamesWhatItDropsBeforeItIsDone() throws IOException {
+    RaftStorage running = member();
+    ends("recover", 1, "RUNNING: ");
+    running.close();
+    ends("recover --drop-tail --dry-run", 0, "drops        3-4");
+    assertThat(SegmentedStorage.identityOf(temp)).isEqualTo(running.identity());
+
+    Output done = tools("recover --drop-tail --applied 3 --address there:1");
+
+    Founding now = SegmentedStorage.identityOf(temp).founding();
+    assertThat(done.out())
+        .containsSubsequence("drops        4-4", "4@4: n1 at there:1 alone", "" + now.id(), "LOST");
+    assertThat(temp.resolve("recovered-" + now.id() + ".txt"))
+        .content()
+        .contains("note         by ");
+    ends("log dump --from 4", 0, "term 4  type MEMBERSHIP");
+  }
+
+  @Test
+  void recoverPrintsTheRangeThatMustBeGivenUp() throws IOException {
+    member().close();
+    byte[] log = Files.readAllBytes(segment());
+    log[2 * StorageOptions.defaults().blockAlignment() + 128 + 42] ^= 1;
+    Files.write(segment(), log);
+
+    ends("recover", 1, "--give-up 2-4");
+    ends("recover --give-up 2", 2, "give FIRST-LAST");
+    ends("recover --give-up 2-4", 0, "gives up     2-4");
+    ends("log verify", 0, "last         2");
+  }
+
+  @Test
+  void aFileThatCannotBeOpenedIsNotCalledDamaged() throws IOException {
+    member().close();
+    Files.delete(segment());
+    Files.createDirectory(segment());
+
+    ends("log verify", 2, "cannot be read");
+    ends("recover --give-up 1-2", 2, "cannot be recovered");
+  }
+}

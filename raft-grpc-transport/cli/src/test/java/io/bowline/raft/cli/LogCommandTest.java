@@ -1,0 +1,204 @@
+package io.bowline.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.directory.SegmentedStorage;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LogCommandTest {
+  private static final NodeId N1 = NodeId.of("n1");
+  private static final Membership LIST = Membership.of(Member.voter(N1, "host1:1"));
+  private static final Completion DURABLE = failure -> assertThat(failure).isNull();
+
+  /** The frames of the entries 4 to 6, with checksums that agree. */
+  private static final String TYPE_99_IN_THE_MIDDLE =
+      "0400000001000000030000000000000004000000000000000700000000000000310ac892431153de61626364"
+          + "0400000063000000030000000000000005000000000000000700000000000000310ac89240db506061626364"
+          + "0400000001000000030000000000000006000000000000000700000000000000310ac89239fed4b061626364";
+
+  @TempDir Path temp;
+
+  private RaftStorage opened() throws IOException {
+    RaftStorage storage =
+        new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
+            .bootstrap(
+                ClusterId.of("shop"), GroupId.of("orders"), N1, LIST, new SplittableRandom(1));
+    Membership record = LIST.naming(N1, storage.identity().incarnation());
+    storage.saveFounding(Founding.written(record));
+    storage.saveFounding(Founding.complete(record));
+    storage.saveBallot(new Ballot(3, new Peer(N1, storage.identity().incarnation())), DURABLE);
+    storage.append(
+        List.of(entries(1, "buy 7 pears", "buy 2 plums"), membership(3, record)), 1, DURABLE);
+    return storage;
+  }
+
+  private static EntryBatch entries(long first, String... commands) {
+    int bytes = String.join("", commands).length();
+    EntryBatch.Builder batch = EntryBatch.builder(new EntryId(first, 3), commands.length, bytes, 5);
+    for (String command : commands) {
+      batch.add(EntryType.COMMAND, command.getBytes(StandardCharsets.UTF_8));
+    }
+    return batch.build();
+  }
+
+  private static EntryBatch membership(long index, Membership record) {
+    byte[] bytes = record.encode();
+    return EntryBatch.builder(new EntryId(index, 3), 1, bytes.length, 6)
+        .add(EntryType.MEMBERSHIP, bytes)
+        .build();
+  }
+
+  @Test
+  void whatIsInTheDirectoryIsSaidAndNothingChanged() throws IOException {
+    opened().close();
+    List<Long> before = times();
+
+    Output info = Output.of("log", "info", temp.toString());
+    Output verified = Output.of("log", "verify", temp.toString());
+    Output dumped = Output.of("log", "dump", temp.toString());
+
+    assertThat(info.exit()).as(info.err()).isZero();
+    assertThat(info.out().lines())
+        .contains(
+            "node         n1", "group        orders", "state        complete", "term         3");
+    assertThat(verified.exit()).as(verified.err()).isZero();
+    assertThat(verified.out().lines())
+        .contains("first        1", "last         3", "state        whole");
+    assertThat(dumped.out().lines())
+        .hasSize(3)
+        .startsWith("index 1  term 3  type COMMAND  time 5  bytes 11")
+        .last()
+        .asString()
+        .contains("type MEMBERSHIP", "host1:1");
+    assertThat(times()).isEqualTo(before);
+  }
+
+  @Test
+  void programsReadJson() throws IOException {
+    opened().close();
+
+    Output one =
+        Output.of("log", "dump", "--json", "--payload", "--from=2", "--to=2", temp.toString());
+
+    assertThat(one.out().strip())
+        .isEqualTo(
+            "{\"index\":2,\"term\":3,\"type\":\"COMMAND\",\"time\":5,\"bytes\":11,"
+                + "\"payload\":\"YnV5IDIgcGx1bXM\\u003d\"}");
+    assertThat(Output.of("log", "info", "--json", temp.toString()).out())
+        .startsWith("{\"node\":\"n1\"");
+  }
+
+  /** The last write of a process that died has nothing behind it that proves it. */
+  @Test
+  void whatTheNextStartWillBelieveIsShownAfterACrash() throws IOException {
+    Path copy = temp.resolveSibling(temp.getFileName() + "-copy");
+    try (RaftStorage storage = opened()) {
+      storage.append(List.of(entries(3, "overwrites")), 1, DURABLE);
+      copy(copy);
+      assertThat(storage.identity().node()).isEqualTo(N1);
+    }
+
+    Output dumped = Output.of("log", "dump", copy.toString());
+
+    assertThat(dumped.exit()).as(dumped.err()).isZero();
+    assertThat(dumped.out().lines()).hasSize(3).last().asString().contains("index 3", "bytes 10");
+  }
+
+  @Test
+  void damageIsNamedWithItsPlace() throws IOException {
+    opened().close();
+    Path segment = temp.resolve("log/00000000000000000001.log");
+    byte[] bytes = Files.readAllBytes(segment);
+    int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("pears");
+    bytes[at] ^= 1;
+    Files.write(segment, bytes);
+
+    Output verified = Output.of("log", "verify", temp.toString());
+
+    assertThat(verified.exit()).isEqualTo(1);
+    assertThat(verified.err()).contains(segment.toString(), "index 1 is faulty");
+    assertThat(Output.of("log", "info", temp.toString()).exit()).isZero();
+  }
+
+  @Test
+  void anEntryOfANewerVersionStopsEveryReaderAndIsNoDamage() throws IOException {
+    byte[] frames = HexFormat.of().parseHex(TYPE_99_IN_THE_MIDDLE);
+    try (RaftStorage storage = opened()) {
+      EntryBatch newer = entries(4, "abcd", "abcd", "abcd");
+      newer.writeTo((bytes, at, length) -> System.arraycopy(frames, 0, bytes, at, length));
+      storage.append(List.of(newer), 3, DURABLE);
+    }
+    Path segment = temp.resolve("log/00000000000000000001.log");
+    byte[] before = Files.readAllBytes(segment);
+    String[] words = {"index 5", "entry type 99 needs feature level 2 or higher", "upgrade.md"};
+
+    for (String command : List.of("verify", "dump")) {
+      Output refused = Output.of("log", command, temp.toString());
+      assertThat(refused.exit()).as(command).isEqualTo(2);
+      assertThat(refused.err()).contains(words).doesNotContain("damaged-log.md");
+    }
+    assertThatThrownBy(
+            () ->
+                new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
+                    .resume(
+                        ClusterId.of("shop"), GroupId.of("orders"), N1, new SplittableRandom(2)))
+        .as("a start")
+        .hasMessageContainingAll(words);
+    assertThatThrownBy(() -> EntryBatch.decode(frames, 0, frames.length))
+        .as("a peer that is sent them")
+        .hasMessageContainingAll(words);
+    assertThat(segment).hasBinaryContent(before);
+  }
+
+  @Test
+  void aNodeThatRunsIsLeftAlone() throws IOException {
+    try (RaftStorage storage = opened()) {
+      Output held = Output.of("log", "verify", temp.toString());
+
+      assertThat(storage.identity().node()).isEqualTo(N1);
+      assertThat(held.exit()).isEqualTo(2);
+      assertThat(held.err()).contains("is held: stop the node first");
+    }
+  }
+
+  private List<Long> times() throws IOException {
+    try (Stream<Path> files = Files.walk(temp)) {
+      return files.sorted().map(file -> file.toFile().lastModified()).toList();
+    }
+  }
+
+  private void copy(Path target) throws IOException {
+    try (Stream<Path> files = Files.walk(temp)) {
+      for (Path file : files.toList()) {
+        if (!file.endsWith("LOCK")) {
+          Files.copy(file, target.resolve(temp.relativize(file).toString()));
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,134 @@
+package io.bowline.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.HostDirectory;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.StateMachine;
+import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.storage.StorageOptions;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LogGroupsCommandTest {
+  private static final NodeId N1 = NodeId.of("n1");
+
+  @TempDir Path temp;
+
+  /** Two groups of one member; the first has taken a command. */
+  private RaftHost opened() throws RaftException {
+    RaftHost host =
+        RaftHost.builder()
+            .cluster(ClusterId.of("shop"))
+            .node(N1)
+            .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
+            .open();
+    HostDirectory data =
+        host.directory(temp, StorageOptions.defaults(), (on, group) -> describe(on, group));
+    Membership alone = Membership.of(Member.voter(N1, "127.0.0.1:1"));
+    for (String name : List.of("orders", "stock")) {
+      GroupId id = GroupId.of(name);
+      RaftNode<String, String> node = describe(host, id).storage(data.place(id)).bootstrap(alone);
+      await().until(node::isLeader);
+      if (name.equals("orders")) {
+        assertThat(node.propose("buy 7 pears").join()).isInstanceOf(Outcome.Committed.class);
+      }
+    }
+    return host;
+  }
+
+  private static GroupBuilder<String, String> describe(RaftHost host, GroupId id) {
+    return host.group(id, new Silent()).commands(Codec.utf8()).replies(Codec.utf8());
+  }
+
+  private static final class Silent implements StateMachine<String, String> {
+    @Override
+    public void apply(CommittedBatch<String, String> batch) {
+      while (batch.next()) {
+        batch.reply("");
+      }
+    }
+
+    @Override
+    public String query(String any) {
+      return "";
+    }
+  }
+
+  private Path segment() {
+    return temp.resolve("log/00000000000000000001.log");
+  }
+
+  @Test
+  void eachGroupHasALineAndNothingIsChanged() throws Exception {
+    opened().close();
+    byte[] identity = Files.readAllBytes(temp.resolve("identity"));
+    byte[] log = Files.readAllBytes(segment());
+
+    Output listed = Output.of("log", "groups", temp.toString());
+
+    assertThat(listed.exit()).as(listed.err()).isZero();
+    assertThat(listed.out().lines())
+        .satisfiesExactly(
+            line -> assertThat(line).contains("group orders", "term 1", "first 1  last 2"),
+            line -> assertThat(line).contains("group stock", "state complete", "fenced false"));
+    assertThat(Output.of("log", "groups", "--json", temp.toString()).out())
+        .startsWith("{\"node\":\"n1\",\"group\":\"orders\"");
+    assertThat(temp.resolve("identity")).hasBinaryContent(identity);
+    assertThat(segment()).hasBinaryContent(log);
+  }
+
+  @Test
+  void damageIsNamedWithItsPlace() throws Exception {
+    opened().close();
+    byte[] bytes = Files.readAllBytes(segment());
+    bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("pears")] ^= 1;
+    Files.write(segment(), bytes);
+
+    Output listed = Output.of("log", "groups", temp.toString());
+
+    assertThat(listed.exit()).isEqualTo(1);
+    assertThat(listed.err()).contains(segment().toString(), "is not whole", "damaged-log.md");
+  }
+
+  @Test
+  void aHostThatRunsIsLeftAlone() throws Exception {
+    try (RaftHost host = opened()) {
+      Output held = Output.of("log", "groups", temp.toString());
+
+      assertThat(held.exit()).isEqualTo(2);
+      assertThat(held.err()).contains("is held: stop the node first");
+      assertThat(host.groups().values()).hasSize(2).allMatch(RaftNode::isLeader);
+    }
+  }
+
+  @Test
+  void theOtherKindOfDirectoryIsNoDamageAndTheRightCommandIsNamed(@TempDir Path own)
+      throws Exception {
+    opened().close();
+    Files.writeString(own.resolve("identity"), "BOWGIDT1");
+
+    Output ofAHost = Output.of("log", "verify", temp.toString());
+    Output ofAGroup = Output.of("log", "groups", own.toString());
+
+    assertThat(List.of(ofAHost.exit(), ofAGroup.exit())).containsOnly(2);
+    assertThat(ofAHost.err()).contains("tools log groups");
+    assertThat(ofAGroup.err()).contains("tools log verify");
+  }
+}

@@ -1,0 +1,60 @@
+package io.bowline.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code migrate} on the directories of a real version 1 cluster. */
+class MigrateCommandTest {
+  private static final Path ARCHIVE =
+      Path.of("../../raft-core/src/test/resources/golden/releases/0dfb439.zip");
+
+  @TempDir Path root;
+
+  @BeforeEach
+  void extract() throws IOException {
+    try (FileSystem zip = FileSystems.newFileSystem(ARCHIVE);
+        Stream<Path> files = Files.walk(zip.getPath("/"))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, root.resolve("old" + file));
+      }
+    }
+  }
+
+  @Test
+  void majorityYieldsADirectoryThatVerifies() {
+    Output output =
+        Output.of("migrate", "--json", path("new"), path("old/n2-deposed"), path("old/n3"));
+
+    assertThat(output.exit()).as(output.err()).isZero();
+    assertThat(output.out()).contains("\"node\":\"n2\"", "n3\",\"index\":37");
+    assertThat(Output.of("log", "verify", path("new")).exit()).isZero();
+  }
+
+  @Test
+  void minorityIsRefusedBeforeTheTargetIsCreated() {
+    Output output = Output.of("migrate", path("new"), path("old/n1"));
+
+    assertThat(output.exit()).isEqualTo(1);
+    assertThat(output.err()).contains("not a majority");
+    assertThat(root.resolve("new")).doesNotExist();
+  }
+
+  @Test
+  void logVerifyNamesTheCommand() {
+    Output output = Output.of("log", "verify", path("old/n1"));
+    assertThat(output.out() + output.err()).contains("migrate NEW OLD...");
+  }
+
+  private String path(String name) {
+    return root.resolve(name).toString();
+  }
+}

@@ -1,0 +1,265 @@
+package io.bowline.raft.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonParser;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.examples.lab.Authority;
+import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.grpc.GrpcAdmin;
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.grpc.proto.GroupView;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Three processes and an operator's terminal: it runs commands, holds their exit codes and output
+ * to what is expected, and writes both down.
+ */
+final class Tour implements AutoCloseable {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  final Path directory;
+  final Authority authority;
+  final LocalCluster nodes;
+  final StringBuilder page = new StringBuilder();
+
+  /** Each is a command and the reason that it was refused for. */
+  final Set<String> refusals = ConcurrentHashMap.newKeySet();
+
+  private final String format;
+  private final List<TourHost> guests = new ArrayList<>();
+  private final Set<Integer> guestPorts = new HashSet<>();
+  private final GrpcAdmin admin;
+  private final PrintStream console = System.out;
+
+  /** Commands print to System.out, and some run side by side. */
+  private static final InheritableThreadLocal<@Nullable OutputStream> TERMINAL =
+      new InheritableThreadLocal<>();
+
+  Tour(Path directory, String format) throws IOException {
+    this.directory = directory;
+    this.format = format;
+    this.authority = new Authority(directory.resolve("shop-tls"), "shop");
+    for (String holder : List.of("node/n1", "node/n2", "node/n3", "client/shop")) {
+      authority.issue(holder);
+    }
+    this.admin = GrpcAdmin.of(Authority.tls(authority.issue("admin/ann")));
+    this.nodes =
+        new LocalCluster(
+            directory.resolve("logs"),
+            3,
+            (all, number) ->
+                LocalCluster.java(
+                    List.of("-Xmx512m"),
+                    TourHost.class.getName(),
+                    List.of(
+                        directory.toString(),
+                        "shop",
+                        all.name(number),
+                        all.addresses().get(number))));
+    nodes.startAll();
+    System.setOut(
+        new PrintStream(
+            new OutputStream() {
+              @Override
+              public void write(int one) throws IOException {
+                Objects.requireNonNullElse(TERMINAL.get(), console).write(one);
+              }
+            },
+            true,
+            UTF_8));
+  }
+
+  String address(int node) {
+    return nodes.addresses().get(node - 1);
+  }
+
+  void tell(int node, String line) {
+    assertThat(nodes.process(node - 1).ask(line, PATIENCE)).contains("ok");
+  }
+
+  void tellAll(String line) {
+    IntStream.rangeClosed(1, 3).forEach(node -> tell(node, line));
+  }
+
+  /** On the first so many nodes; n1 leads it then. */
+  void found(String group, int size) {
+    String members =
+        IntStream.rangeClosed(1, size)
+            .mapToObj(node -> "n" + node + "=" + address(node))
+            .collect(Collectors.joining(" "));
+    IntStream.rangeClosed(1, size).forEach(node -> tell(node, "found " + group + " " + members));
+    settle(group);
+  }
+
+  /** Until n1 leads it, and all voters are well. */
+  void settle(String group) {
+    await()
+        .atMost(PATIENCE)
+        .ignoreExceptions()
+        .until(
+            () -> {
+              Survey.Seen best =
+                  requireNonNull(
+                          Survey.only(admin, nodes.addresses(), group, PATIENCE)
+                              .groups()
+                              .get(group))
+                      .get(0);
+              admin.ask(
+                  best.address(),
+                  AdminRequest.newBuilder().setGroup(group).setTransfer("n1").build(),
+                  PATIENCE,
+                  none -> {});
+              GroupView view = view(group);
+              return view.hasMayFail()
+                  && view.getTrouble().isEmpty()
+                  && view.getMembersList().stream()
+                      .allMatch(
+                          member ->
+                              member.getReplication().getAlive()
+                                  && member.getReplication().getApplied() > 0);
+            });
+  }
+
+  /** As n1 sees it. */
+  GroupView view(String group) throws IOException {
+    return admin.status(address(1), group, PATIENCE).getGroups(0);
+  }
+
+  void until(String group, Predicate<GroupView> holds) {
+    await().atMost(PATIENCE).until(() -> holds.test(view(group)));
+  }
+
+  /** A further host, in this process, that joins that group. */
+  TourHost guest(String id, String group) throws IOException, RaftException {
+    authority.issue("node/" + id);
+    TourHost guest = new TourHost(directory, "shop", id, "127.0.0.1:" + unusedPort());
+    guests.add(guest);
+    assertThat(guest.obey("join " + group)).isEqualTo("ok");
+    return guest;
+  }
+
+  /** The address of a guest that has left is still a member's: the system would give it anew. */
+  private int unusedPort() {
+    int port;
+    do {
+      port = Ports.free(1).get(0);
+    } while (!guestPorts.add(port));
+    return port;
+  }
+
+  void section(String title, String text) {
+    page.append(page.isEmpty() ? "" : "```\n")
+        .append("\n## ")
+        .append(title)
+        .append("\n\n")
+        .append(text)
+        .append("\n\n```\n");
+  }
+
+  /** What is done to the nodes between two commands. */
+  void note(String text) {
+    page.append("# ").append(text).append('\n');
+  }
+
+  /** Not written down. */
+  Output quietly(String command) {
+    List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
+    words.addAll(List.of("--output", format));
+    if (!command.startsWith("restore")) {
+      words.addAll(command.contains("--nodes") ? List.of() : List.of("--nodes", address(1)));
+      words.addAll(
+          command.contains("--tls")
+              ? List.of()
+              : List.of("--tls", authority.directory() + "/admin/ann"));
+    }
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    StringWriter err = new StringWriter();
+    TERMINAL.set(out);
+    try {
+      int exit =
+          BowlineMain.commandLine()
+              .setErr(new PrintWriter(err, true))
+              .execute(words.toArray(String[]::new));
+      return new Output(exit, out.toString(UTF_8), err.toString());
+    } finally {
+      TERMINAL.remove();
+    }
+  }
+
+  /** Begins it beside the next ones; {@link #shows} writes it down. */
+  CompletableFuture<Output> beside(String command) {
+    return CompletableFuture.supplyAsync(() -> quietly(command), task -> new Thread(task).start());
+  }
+
+  String shows(String command, Output output, int exit, String... words) {
+    String all =
+        output.err().lines().limit(3).map(line -> line + "\n").collect(Collectors.joining())
+            + output.out();
+    page.append(("$ tools " + command + "\n" + all).replace(directory + "/", ""))
+        .append(exit == 0 ? "" : "[exit code " + exit + "]\n");
+    console.println(command + ": " + output.exit());
+    assertThat(output.exit()).as("%s: %s", command, all).isEqualTo(exit);
+    Stream.of(words).forEach(word -> assertThat(all).as(command).containsIgnoringCase(word));
+    if (format.equals("json")) {
+      assertThat(output.out().lines())
+          .as(command)
+          .isNotEmpty()
+          .allMatch(line -> JsonParser.parseString(line).isJsonObject());
+    }
+    return all;
+  }
+
+  String run(String command, int exit, String... words) {
+    return shows(command, quietly(command), exit, words);
+  }
+
+  String done(String command, String... words) {
+    return run("admin " + command, 0, words);
+  }
+
+  void refused(String command, String reason) {
+    refused(command, quietly("admin " + command), reason);
+  }
+
+  void refused(String command, Output output, String reason) {
+    shows("admin " + command, output, 1, reason);
+    String name = command.split(" ", 2)[0];
+    refusals.add(
+        (List.of("transfer", "snapshot", "backup", "restore").contains(name) ? name : "change")
+            + " "
+            + reason);
+  }
+
+  @Override
+  public void close() {
+    System.setOut(console);
+    guests.forEach(TourHost::close);
+    admin.close();
+    nodes.close();
+  }
+}

@@ -1,0 +1,122 @@
+package io.bowline.raft.cli;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.examples.lab.Pace;
+import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.grpc.Tls;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Outcome;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** An open load of sixteen clients, each of which counts a word of its own. */
+final class TourLoad implements AutoCloseable {
+  private static final long SLOW_NANOS = 500_000_000L;
+
+  private final GrpcClientTransport transport;
+  private final Pace pace;
+  private final Map<String, RaftClient<String, Long>> clients = new TreeMap<>();
+
+  /** Of each word, the index of each count that was acknowledged. */
+  private final Map<String, List<Long>> indexes = new TreeMap<>();
+
+  private final Queue<Object> failures = new ConcurrentLinkedQueue<>();
+  private final AtomicLong open = new AtomicLong();
+  private volatile long toldNanos = System.nanoTime();
+
+  TourLoad(List<String> addresses, Tls tls, int perSecond) throws InterruptedException {
+    transport = GrpcClientTransport.builder().tls(tls).build();
+    pace = new Pace(transport);
+    for (int i = 0; i < 16; i++) {
+      RaftClient<String, Long> client =
+          RaftClient.builder()
+              .group(GroupId.of("orders"))
+              .commands(Codec.utf8())
+              .replies(Codec.int64())
+              .addresses(addresses)
+              .transport(pace.transport())
+              .callbackExecutor(Runnable::run)
+              .maxInFlight(4_096)
+              .timeout(Duration.ofSeconds(30))
+              .open();
+      clients.put("word" + i, client);
+      indexes.put("word" + i, Collections.synchronizedList(new ArrayList<>()));
+      client.queryAndWait("");
+    }
+    pace.start(clients.keySet().stream().<Runnable>map(word -> () -> write(word)).toList());
+    for (int step = 1; step <= 10; step++) { // while code is compiled
+      pace.rate(perSecond * step / 10);
+      await().pollDelay(Duration.ofMillis(perSecond / 5)).until(() -> open.get() < 1_000);
+    }
+  }
+
+  private void write(String word) {
+    open.incrementAndGet();
+    long began = System.nanoTime();
+    CompletableFuture<?> unused =
+        requireNonNull(clients.get(word))
+            .submit(word)
+            .thenAccept(
+                outcome -> {
+                  if (outcome instanceof Outcome.Committed<Long> done) {
+                    requireNonNull(indexes.get(word)).add(done.index());
+                  } else {
+                    failures.add(outcome);
+                  }
+                  open.decrementAndGet();
+                  tellIfSlow(word, began);
+                });
+  }
+
+  /** Between the lines of the commands, so that one sees which of them has held it up. */
+  private void tellIfSlow(String word, long began) {
+    long now = System.nanoTime();
+    if (now - began > SLOW_NANOS && now - toldNanos > SLOW_NANOS / 2) {
+      toldNanos = now;
+      System.out.println(
+          "a write of " + word + " took " + (now - began) / 1_000_000 + " ms; " + open + " wait");
+    }
+  }
+
+  /** Ends it: no call has failed, and the group has each once. How many there were. */
+  long end() throws InterruptedException {
+    pace.close();
+    await().atMost(Duration.ofSeconds(40)).until(() -> open.get() == 0);
+    assertThat(failures).isEmpty();
+    Map<String, Long> all = countsAt(Long.MAX_VALUE);
+    for (String word : all.keySet()) {
+      assertThat(requireNonNull(clients.get(word)).queryAndWait(word))
+          .extracting("reply")
+          .isEqualTo(all.get(word));
+    }
+    return all.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /** By what was acknowledged; behind {@link #end}. */
+  Map<String, Long> countsAt(long index) {
+    Map<String, Long> counts = new TreeMap<>();
+    indexes.forEach(
+        (word, all) -> counts.put(word, all.stream().filter(at -> at <= index).count()));
+    return counts;
+  }
+
+  @Override
+  public void close() {
+    pace.close();
+    clients.values().forEach(RaftClient::close);
+    transport.close();
+  }
+}

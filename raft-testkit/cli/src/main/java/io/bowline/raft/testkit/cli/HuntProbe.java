@@ -1,0 +1,64 @@
+package io.bowline.raft.testkit.cli;
+
+import io.bowline.raft.testkit.campaign.Campaign;
+import io.bowline.raft.testkit.campaign.CampaignFailure;
+import java.lang.management.ManagementFactory;
+import java.util.Locale;
+import java.util.PrimitiveIterator;
+import java.util.stream.LongStream;
+
+/**
+ * The process of a hunt that has the bug on its class path: default campaigns over one block of
+ * seeds after the other, each until the first finding. Tells its parent by lines. Time is the
+ * processor's, so that a busy machine finds as much as a quiet one.
+ */
+final class HuntProbe {
+  static final String ALIVE = "alive";
+  static final String FOUND = "found";
+  static final String NOTHING = "nothing";
+
+  private HuntProbe() {}
+
+  /** {@code args}: seconds for a block, then the first seed of each. */
+  public static void main(String[] args) {
+    ChildJvm.listen();
+    double most = Double.parseDouble(args[0]);
+    for (int i = 1; i < args.length; i++) {
+      hunt(LongStream.range(Long.parseLong(args[i]), Long.MAX_VALUE), most);
+    }
+    System.exit(0);
+  }
+
+  /**
+   * Until the first finding, or so many seconds. Tells the sleeping mutants that each run reaches.
+   */
+  static void hunt(LongStream seeds, double most) {
+    double began = seconds();
+    long runs = 0;
+    for (PrimitiveIterator.OfLong all = seeds.iterator();
+        all.hasNext() && seconds() - began < most; ) {
+      long seed = all.nextLong();
+      runs++;
+      CampaignFailure failure = Campaign.builder().seeds(seed, seed).run().failure();
+      if (failure != null) {
+        say(FOUND, runs, seconds() - began, failure.check(), firstLine(failure));
+        return;
+      }
+      say(ALIVE, runs, seconds() - began, "", String.join(",", MutantSwitch.takeReached()));
+    }
+    say(NOTHING, runs, seconds() - began, "", "");
+  }
+
+  private static double seconds() {
+    return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() / 1e9;
+  }
+
+  private static String firstLine(CampaignFailure failure) {
+    return failure.message().lines().findFirst().orElse("").replace('\t', ' ');
+  }
+
+  private static void say(String what, long seeds, double seconds, String check, String message) {
+    String time = String.format(Locale.ROOT, "%.3f", seconds);
+    ChildJvm.say(what, Long.toString(seeds), time, check, message);
+  }
+}

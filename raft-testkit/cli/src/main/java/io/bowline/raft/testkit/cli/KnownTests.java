@@ -1,0 +1,77 @@
+package io.bowline.raft.testkit.cli;
+
+import com.google.gson.Gson;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The times of unit tests and the mutants that each one reaches, kept in a file. They stay good for
+ * one sample, and for a test class until it is changed.
+ */
+final class KnownTests {
+  /** A test method that holds without any edit, and the keys of the mutants that it reaches. */
+  record Test(String testClass, String id, long millis, Set<String> reaches) {
+    /** The class without its package, and the method. */
+    String name() {
+      String method = id.substring(id.lastIndexOf(':') + 1).replaceFirst("\\W.*", "");
+      return testClass.substring(testClass.lastIndexOf('.') + 1) + "." + method;
+    }
+  }
+
+  /** The tests of a class whose file had that checksum. */
+  private record OfClass(long checksum, List<Test> tests) {}
+
+  /** Of the {@code sample} only the {@code watched} could sleep beside one another. */
+  private record Kept(Set<String> sample, Set<String> watched, Map<String, OfClass> classes) {}
+
+  private final Path file;
+  private final Kept kept;
+
+  private KnownTests(Path file, Kept kept) {
+    this.file = file;
+    this.kept = kept;
+  }
+
+  /** Reads the file; nothing is known if there is none, or it is of another sample. */
+  static KnownTests read(Path file, SleepingMutants asleep) throws IOException {
+    Kept kept = new Kept(asleep.wanted(), asleep.keys(), new TreeMap<>());
+    if (Files.exists(file)) {
+      Kept before = new Gson().fromJson(Files.readString(file), Kept.class);
+      if (before != null && before.sample().containsAll(kept.sample())) {
+        kept.watched().retainAll(before.watched());
+        kept.classes().putAll(before.classes());
+      }
+    }
+    return new KnownTests(file, kept);
+  }
+
+  /** Forgets the classes that are gone or have changed; gives the names of the unknown ones. */
+  synchronized List<String> unknownOf(Map<String, Long> checksums) {
+    kept.classes()
+        .entrySet()
+        .removeIf(one -> one.getValue().checksum() != checksums.getOrDefault(one.getKey(), -1L));
+    return checksums.keySet().stream().filter(name -> !kept.classes().containsKey(name)).toList();
+  }
+
+  synchronized void add(String testClass, long checksum, List<Test> tests) throws IOException {
+    kept.classes().put(testClass, new OfClass(checksum, List.copyOf(tests)));
+    Path next = file.resolveSibling(file.getFileName() + ".new");
+    Files.writeString(next, new Gson().toJson(kept));
+    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  /** The tests that reach it; all of them if that is not known. */
+  synchronized List<Test> reaching(Mutant mutant) {
+    String key = mutant.key();
+    return kept.classes().values().stream()
+        .flatMap(one -> one.tests().stream())
+        .filter(test -> !kept.watched().contains(key) || test.reaches().contains(key))
+        .toList();
+  }
+}

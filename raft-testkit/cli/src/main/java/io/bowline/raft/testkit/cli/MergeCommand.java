@@ -1,0 +1,106 @@
+package io.bowline.raft.testkit.cli;
+
+import io.bowline.raft.testkit.campaign.CampaignReport;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Sums up the parts of a campaign that ran on several machines. */
+@Command(
+    name = "merge",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Sums up the summaries of all parts of a campaign. Exit code: 0 nothing found, 1 a check has fired,",
+      "a part is missing or a demanded rare event was never seen, 2 a file is none of this campaign."
+    })
+final class MergeCommand implements Callable<Integer> {
+  @Parameters(paramLabel = "DIR", description = "Where the parts have written their summaries.")
+  Path directory = Path.of("");
+
+  @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+  @Override
+  public Integer call() {
+    List<Summary> parts;
+    try {
+      parts = read();
+    } catch (IOException e) {
+      spec.commandLine().getErr().println(e.getMessage());
+      return 2;
+    }
+    CampaignReport sum = sum(parts);
+    System.out.print(sum.format());
+    List<String> wrong = new ArrayList<>();
+    for (int part = 0; part < parts.get(0).parts(); part++) {
+      int wanted = part;
+      Optional<Summary> found = parts.stream().filter(one -> one.part() == wanted).findFirst();
+      if (found.isEmpty()) {
+        wrong.add("part " + part + " has no summary: run it again");
+      }
+      found
+          .map(Summary::failure)
+          .ifPresent(failure -> wrong.add("part " + wanted + ": " + failure));
+    }
+    wrong.forEach(System.out::println);
+    return wrong.isEmpty() && sum.passed() ? 0 : 1;
+  }
+
+  private List<Summary> read() throws IOException {
+    List<Summary> parts = new ArrayList<>();
+    try (Stream<Path> files =
+        Files.isDirectory(directory) ? Files.list(directory) : Stream.empty()) {
+      for (Path file : files.filter(one -> one.toString().endsWith(".json")).sorted().toList()) {
+        Summary next = Summary.read(file);
+        if (parts.stream()
+            .anyMatch(other -> !other.isBeside(next) || other.part() == next.part())) {
+          throw new IOException(
+              file
+                  + " is of another campaign, or a part is there twice: give each campaign a directory of its own");
+        }
+        parts.add(next);
+      }
+    }
+    if (parts.isEmpty()) {
+      throw new IOException(
+          directory + " holds no summary: name the directory of `simulate --summary`");
+    }
+    return parts;
+  }
+
+  /** As if one process had run them all, the hash too; its time is that of the slowest part. */
+  private static CampaignReport sum(List<Summary> parts) {
+    return new CampaignReport(
+        parts.get(0).first(),
+        parts.get(0).last(),
+        parts.stream().mapToLong(Summary::runs).sum(),
+        parts.stream().mapToLong(Summary::simulatedNanos).sum(),
+        parts.stream().mapToLong(Summary::events).sum(),
+        parts.stream().mapToLong(Summary::operations).sum(),
+        sum(parts, Summary::faults),
+        sum(parts, Summary::marks),
+        parts.stream().mapToLong(part -> Long.parseUnsignedLong(part.hash(), 16)).sum(),
+        parts.stream().mapToLong(Summary::wallNanos).max().orElseThrow(),
+        null);
+  }
+
+  private static SortedMap<String, Long> sum(
+      List<Summary> parts, Function<Summary, Map<String, Long>> counts) {
+    SortedMap<String, Long> sum = new TreeMap<>();
+    parts.forEach(
+        part -> counts.apply(part).forEach((name, count) -> sum.merge(name, count, Long::sum)));
+    return sum;
+  }
+}

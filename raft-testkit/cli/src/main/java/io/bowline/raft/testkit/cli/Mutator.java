@@ -1,0 +1,326 @@
+package io.bowline.raft.testkit.cli;
+
+import com.sun.source.tree.AssignmentTree;
+import com.sun.source.tree.BinaryTree;
+import com.sun.source.tree.ClassTree;
+import com.sun.source.tree.CompilationUnitTree;
+import com.sun.source.tree.CompoundAssignmentTree;
+import com.sun.source.tree.ConditionalExpressionTree;
+import com.sun.source.tree.DoWhileLoopTree;
+import com.sun.source.tree.ExpressionStatementTree;
+import com.sun.source.tree.ExpressionTree;
+import com.sun.source.tree.ForLoopTree;
+import com.sun.source.tree.IfTree;
+import com.sun.source.tree.LambdaExpressionTree;
+import com.sun.source.tree.LiteralTree;
+import com.sun.source.tree.MethodInvocationTree;
+import com.sun.source.tree.MethodTree;
+import com.sun.source.tree.ReturnTree;
+import com.sun.source.tree.ThrowTree;
+import com.sun.source.tree.Tree;
+import com.sun.source.tree.UnaryTree;
+import com.sun.source.tree.VariableTree;
+import com.sun.source.tree.WhileLoopTree;
+import com.sun.source.util.JavacTask;
+import com.sun.source.util.SourcePositions;
+import com.sun.source.util.TreeScanner;
+import com.sun.source.util.Trees;
+import io.bowline.raft.testkit.cli.Mutant.Operator;
+import java.io.IOException;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import javax.lang.model.element.Modifier;
+import javax.tools.JavaCompiler;
+import javax.tools.JavaFileObject;
+import javax.tools.SimpleJavaFileObject;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds every single edit of a source text that a slip could make, on its syntax tree. Types are
+ * not known here: an edit that does not compile is no mutant, and another one is drawn. What only
+ * speaks (logs, messages, {@code toString}) and what only checks (invariants) is left alone:
+ * nothing depends on it while the code is right.
+ */
+final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
+  private static final Map<Tree.Kind, String> BOUNDS =
+      Map.of(
+          Tree.Kind.LESS_THAN, "<=",
+          Tree.Kind.LESS_THAN_EQUAL, "<",
+          Tree.Kind.GREATER_THAN, ">=",
+          Tree.Kind.GREATER_THAN_EQUAL, ">");
+
+  /** What a method gives that has forgotten its work, by how its type is written. */
+  private static final Map<String, List<String>> CONSTANTS =
+      Map.of(
+          "boolean", List.of("true", "false"),
+          "int", List.of("0"),
+          "long", List.of("0"),
+          "List", List.of("java.util.List.of()"),
+          "Optional", List.of("java.util.Optional.empty()"));
+
+  private final String file;
+  private final String text;
+  private final CompilationUnitTree unit;
+  private final SourcePositions positions;
+  private final List<Mutant> found = new ArrayList<>();
+  private final Map<String, Integer> times = new HashMap<>();
+  private String type = "";
+  private String method = "";
+  private List<String> constants = List.of();
+
+  private Mutator(String file, String text, CompilationUnitTree unit, SourcePositions positions) {
+    this.file = file;
+    this.text = text;
+    this.unit = unit;
+    this.positions = positions;
+  }
+
+  /** All that can be made of the text of that file, in the order in which it stands there. */
+  static List<Mutant> mutants(JavaCompiler compiler, String file, String text) throws IOException {
+    JavaFileObject source =
+        new SimpleJavaFileObject(URI.create("mem:///" + file), JavaFileObject.Kind.SOURCE) {
+          @Override
+          public CharSequence getCharContent(boolean ignoreEncodingErrors) {
+            return text;
+          }
+        };
+    JavacTask task =
+        (JavacTask) compiler.getTask(null, null, problem -> {}, null, null, List.of(source));
+    List<Mutant> all = new ArrayList<>();
+    for (CompilationUnitTree unit : task.parse()) {
+      Mutator mutator = new Mutator(file, text, unit, Trees.instance(task).getSourcePositions());
+      mutator.scan(unit, null);
+      all.addAll(mutator.found);
+    }
+    return all;
+  }
+
+  @Override
+  public @Nullable Void visitClass(ClassTree tree, @Nullable Void unused) {
+    String outer = type;
+    if (!tree.getSimpleName().toString().isEmpty()) {
+      type = tree.getSimpleName().toString();
+    }
+    super.visitClass(tree, null);
+    type = outer;
+    return null;
+  }
+
+  @Override
+  public @Nullable Void visitMethod(MethodTree tree, @Nullable Void unused) {
+    if (tree.getName().contentEquals("toString")) {
+      return null;
+    }
+    String outer = method;
+    List<String> before = constants;
+    method = tree.getName().toString();
+    constants = constantsOf(tree);
+    super.visitMethod(tree, null);
+    method = outer;
+    constants = before;
+    return null;
+  }
+
+  private static List<String> constantsOf(MethodTree tree) {
+    Tree returned = tree.getReturnType();
+    if (returned == null) {
+      return List.of();
+    }
+    boolean nullable =
+        returned.toString().contains("@Nullable")
+            || tree.getModifiers().getAnnotations().toString().contains("@Nullable");
+    String name = returned.toString().replaceFirst("<.*", "");
+    return nullable ? List.of("null") : CONSTANTS.getOrDefault(name, List.of());
+  }
+
+  /**
+   * Constants are compiled into the classes that use them, so that an edit here would change half
+   * of it.
+   */
+  @Override
+  public @Nullable Void visitVariable(VariableTree tree, @Nullable Void unused) {
+    return tree.getModifiers().getFlags().contains(Modifier.STATIC)
+        ? null
+        : super.visitVariable(tree, null);
+  }
+
+  /** What is returned there is not what the method returns. */
+  @Override
+  public @Nullable Void visitLambdaExpression(LambdaExpressionTree tree, @Nullable Void unused) {
+    List<String> before = constants;
+    constants = List.of();
+    super.visitLambdaExpression(tree, null);
+    constants = before;
+    return null;
+  }
+
+  @Override
+  public @Nullable Void visitThrow(ThrowTree tree, @Nullable Void unused) {
+    return null;
+  }
+
+  @Override
+  public @Nullable Void visitIf(IfTree tree, @Nullable Void unused) {
+    negate(tree.getCondition());
+    return super.visitIf(tree, null);
+  }
+
+  @Override
+  public @Nullable Void visitWhileLoop(WhileLoopTree tree, @Nullable Void unused) {
+    negate(tree.getCondition());
+    return super.visitWhileLoop(tree, null);
+  }
+
+  @Override
+  public @Nullable Void visitDoWhileLoop(DoWhileLoopTree tree, @Nullable Void unused) {
+    negate(tree.getCondition());
+    return super.visitDoWhileLoop(tree, null);
+  }
+
+  @Override
+  public @Nullable Void visitForLoop(ForLoopTree tree, @Nullable Void unused) {
+    negate(tree.getCondition());
+    return super.visitForLoop(tree, null);
+  }
+
+  @Override
+  public @Nullable Void visitConditionalExpression(
+      ConditionalExpressionTree tree, @Nullable Void unused) {
+    negate(tree.getCondition());
+    return super.visitConditionalExpression(tree, null);
+  }
+
+  private void negate(@Nullable ExpressionTree condition) {
+    if (condition != null && !"(true)".equals(condition.toString())) {
+      String old = textOf(condition);
+      boolean bare =
+          old.startsWith("(")
+              && old.endsWith(")")
+              && condition instanceof com.sun.source.tree.ParenthesizedTree;
+      add(Operator.NEGATED, condition, bare ? "(!" + old + ")" : "!(" + old + ")");
+    }
+  }
+
+  @Override
+  public @Nullable Void visitBinary(BinaryTree tree, @Nullable Void unused) {
+    String bound = BOUNDS.get(tree.getKind());
+    ExpressionTree left = tree.getLeftOperand();
+    ExpressionTree right = tree.getRightOperand();
+    if (bound != null) {
+      add(Operator.BOUND, tree, textOf(left) + " " + bound + " " + textOf(right));
+    } else {
+      switch (tree.getKind()) {
+        case CONDITIONAL_AND, CONDITIONAL_OR -> {
+          add(Operator.OPERAND, tree, textOf(left));
+          add(Operator.OPERAND, tree, textOf(right));
+        }
+        case PLUS, MINUS, MULTIPLY, DIVIDE, REMAINDER, AND, OR, LEFT_SHIFT, RIGHT_SHIFT -> {
+          if (!speaks(tree)) {
+            add(Operator.OPERAND, tree, textOf(left));
+          }
+        }
+        default -> {
+          // equality is negated where a condition depends on it
+        }
+      }
+    }
+    return super.visitBinary(tree, null);
+  }
+
+  private static boolean speaks(Tree tree) {
+    if (tree instanceof BinaryTree sum) {
+      return speaks(sum.getLeftOperand()) || speaks(sum.getRightOperand());
+    }
+    return tree instanceof LiteralTree literal && literal.getValue() instanceof String;
+  }
+
+  @Override
+  public @Nullable Void visitMethodInvocation(MethodInvocationTree tree, @Nullable Void unused) {
+    ExpressionTree called = tree.getMethodSelect();
+    switch (called.toString()) {
+      case "Math.min" -> add(Operator.MIN_MAX, tree, textOf(tree).replaceFirst("min", "max"));
+      case "Math.max" -> add(Operator.MIN_MAX, tree, textOf(tree).replaceFirst("max", "min"));
+      default -> {
+        // any other call is dropped where it is a statement
+      }
+    }
+    return super.visitMethodInvocation(tree, null);
+  }
+
+  @Override
+  public @Nullable Void visitExpressionStatement(
+      ExpressionStatementTree tree, @Nullable Void unused) {
+    ExpressionTree does = tree.getExpression();
+    if (does instanceof MethodInvocationTree call) {
+      String called = call.getMethodSelect().toString();
+      if (called.startsWith("log.") || called.startsWith("Invariant.")) {
+        return null;
+      }
+      if (!called.equals("super") && !called.equals("this")) {
+        add(Operator.DROPPED, tree, ";");
+      }
+    } else if (does instanceof AssignmentTree
+        || does instanceof CompoundAssignmentTree
+        || does instanceof UnaryTree) {
+      add(Operator.DROPPED, tree, ";");
+    }
+    return super.visitExpressionStatement(tree, null);
+  }
+
+  @Override
+  public @Nullable Void visitReturn(ReturnTree tree, @Nullable Void unused) {
+    ExpressionTree value = tree.getExpression();
+    if (value != null) {
+      for (String constant : constants) {
+        if (!constant.endsWith(value.toString())) {
+          add(Operator.CONSTANT, value, constant);
+        }
+      }
+    }
+    return super.visitReturn(tree, null);
+  }
+
+  private int startOf(Tree tree) {
+    return (int) positions.getStartPosition(unit, tree);
+  }
+
+  private int endOf(Tree tree) {
+    return (int) positions.getEndPosition(unit, tree);
+  }
+
+  private String textOf(Tree tree) {
+    return text.substring(startOf(tree), endOf(tree));
+  }
+
+  private void add(Operator operator, Tree tree, String put) {
+    int start = startOf(tree);
+    int end = endOf(tree);
+    int lineStart = text.lastIndexOf('\n', start) + 1;
+    int lineEnd = text.indexOf('\n', end);
+    String head = text.substring(lineStart, start);
+    String tail = text.substring(end, lineEnd < 0 ? text.length() : lineEnd);
+    String before = lines(head + text.substring(start, end) + tail);
+    String after = lines(head + put + tail);
+    String place = type + "." + method;
+    int time = times.merge(place + "\n" + before + "\n" + after, 1, Integer::sum);
+    found.add(
+        new Mutant(
+            file,
+            time == 1 ? place : place + " " + time,
+            operator,
+            (int) unit.getLineMap().getLineNumber(start),
+            start,
+            end,
+            put,
+            before,
+            after));
+  }
+
+  /** Lines as they are compared: how far they are indented says nothing. */
+  private static String lines(String text) {
+    return String.join("\n", text.lines().map(String::strip).toList());
+  }
+}

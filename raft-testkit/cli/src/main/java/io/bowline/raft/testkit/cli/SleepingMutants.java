@@ -1,0 +1,111 @@
+package io.bowline.raft.testkit.cli;
+
+import io.bowline.raft.testkit.campaign.MutantCompiler;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Many mutants in one set of classes, each asleep until its number is called: a process that has
+ * warmed up serves them all. Most of the work of a short hunt is that of a compiler in a new
+ * process. Read by several threads.
+ */
+final class SleepingMutants {
+  private final Path classes;
+  private final Map<String, Integer> numbers = new LinkedHashMap<>();
+
+  private final Set<String> wanted = new TreeSet<>();
+
+  private SleepingMutants(Path classes) {
+    this.classes = classes;
+  }
+
+  /** Compiles as many of them as stand beside one another. */
+  static SleepingMutants compile(Path root, Path classes, List<Mutant> mutants) throws IOException {
+    Hunt.delete(classes);
+    SleepingMutants all = new SleepingMutants(classes);
+    Map<String, List<Mutant>> files = new LinkedHashMap<>();
+    for (Mutant mutant : mutants) {
+      files.computeIfAbsent(mutant.file(), file -> new ArrayList<>()).add(mutant);
+      all.wanted.add(mutant.key());
+    }
+    int before = 0;
+    try (MutantCompiler compiler = new MutantCompiler(ChildJvm.classPath())) {
+      for (Map.Entry<String, List<Mutant>> file : files.entrySet()) {
+        String text = Files.readString(root.resolve(file.getKey()));
+        all.add(compiler, file.getKey(), text, file.getValue(), before);
+        before += file.getValue().size();
+      }
+    }
+    return all;
+  }
+
+  private void add(
+      MutantCompiler compiler, String file, String text, List<Mutant> mutants, int before)
+      throws IOException {
+    Map<Mutant, Integer> asleep = new LinkedHashMap<>();
+    for (Mutant mutant : mutants) {
+      if (asleep.keySet().stream().noneMatch(mutant::overlaps)) {
+        asleep.put(mutant, before + asleep.size() + 1);
+      }
+    }
+    if (!compiles(compiler, file, text, asleep)) { // one by one: a mutant may take a name away
+      Map<Mutant, Integer> all = asleep;
+      asleep = new LinkedHashMap<>();
+      for (Map.Entry<Mutant, Integer> next : all.entrySet()) {
+        asleep.put(next.getKey(), next.getValue());
+        if (!compiles(compiler, file, text, asleep)) {
+          asleep.remove(next.getKey());
+        }
+      }
+      compiles(compiler, file, text, asleep);
+    }
+    asleep.forEach((mutant, number) -> numbers.put(mutant.key(), number));
+  }
+
+  private boolean compiles(
+      MutantCompiler compiler, String file, String text, Map<Mutant, Integer> asleep)
+      throws IOException {
+    List<Mutant> fromBehind = new ArrayList<>(asleep.keySet());
+    fromBehind.sort(Comparator.comparingInt(Mutant::start).reversed());
+    String all = text;
+    for (Mutant mutant : fromBehind) {
+      all = mutant.applyAsleep(all, asleep.getOrDefault(mutant, 0));
+    }
+    return compiler.compile(Map.of(file, all), classes).isEmpty();
+  }
+
+  Path classes() {
+    return classes;
+  }
+
+  /** What it is called by; 0 if it is none of them, and needs classes of its own. */
+  int number(Mutant mutant) {
+    return numbers.getOrDefault(mutant.key(), 0);
+  }
+
+  /** The keys of all that were to be compiled. */
+  Set<String> wanted() {
+    return wanted;
+  }
+
+  /** The keys of those that sleep. */
+  Set<String> keys() {
+    return new TreeSet<>(numbers.keySet());
+  }
+
+  /** The keys of those whose numbers stand there, with commas between them. */
+  Set<String> keys(String told) {
+    Set<String> some = Set.of(told.split(",", -1));
+    Set<String> keys = keys();
+    keys.removeIf(key -> !some.contains(String.valueOf(numbers.get(key))));
+    return keys;
+  }
+}

@@ -1,0 +1,111 @@
+package io.bowline.raft.testkit.cli;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonParseException;
+import io.bowline.raft.testkit.campaign.CampaignFailure;
+import io.bowline.raft.testkit.campaign.CampaignReport;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sums of one part of a campaign, as a file of JSON.
+ *
+ * @param first seed of the whole campaign
+ * @param last its last one
+ * @param part from 0
+ * @param options what else decides the runs; parts that differ in it are of different campaigns
+ * @param failure what a check has seen, with how to see it again; null if nothing
+ */
+record Summary(
+    long first,
+    long last,
+    int part,
+    int parts,
+    String options,
+    long runs,
+    long simulatedNanos,
+    long events,
+    long operations,
+    SortedMap<String, Long> faults,
+    SortedMap<String, Long> marks,
+    String hash,
+    long wallNanos,
+    @Nullable String failure) {
+  private static final Gson GSON =
+      new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create();
+
+  /** The first seed of that part of a block; parts differ in length by one at most. */
+  static long firstOf(long first, long last, int part, int parts) {
+    long seeds = last - first + 1;
+    return first + seeds / parts * part + Math.min(part, seeds % parts);
+  }
+
+  static Summary of(
+      long first, long last, int part, int parts, String options, CampaignReport report) {
+    CampaignFailure seen = report.failure();
+    String failure =
+        seen == null
+            ? null
+            : String.format(
+                Locale.ROOT,
+                "%s%nreplay   simulate --replay 0x%X%s",
+                seen.message(),
+                seen.plan().seed(),
+                options);
+    return new Summary(
+        first,
+        last,
+        part,
+        parts,
+        options,
+        report.runs(),
+        report.simulatedNanos(),
+        report.events(),
+        report.operations(),
+        report.faults(),
+        report.marks(),
+        Long.toHexString(report.hash()),
+        report.wallNanos(),
+        failure);
+  }
+
+  /** Whether it is a part of the same campaign. */
+  boolean isBeside(Summary other) {
+    return first == other.first
+        && last == other.last
+        && parts == other.parts
+        && options.equals(other.options);
+  }
+
+  /** As {@code part-N.json}, whole or not at all: a part that is run again replaces its file. */
+  void write(Path directory) throws IOException {
+    Files.createDirectories(directory);
+    Path temp =
+        Files.writeString(directory.resolve("part-" + part + ".tmp"), GSON.toJson(this) + "\n");
+    Files.move(temp, directory.resolve("part-" + part + ".json"), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  static Summary read(Path file) throws IOException {
+    try {
+      Summary read = GSON.fromJson(Files.readString(file), Summary.class);
+      if (read != null
+          && Stream.of(read.options, read.faults, read.marks, read.hash).allMatch(Objects::nonNull)
+          && read.hash.matches("[0-9a-f]{1,16}")
+          && read.part >= 0
+          && read.part < read.parts) {
+        return read;
+      }
+    } catch (JsonParseException e) {
+      // said below
+    }
+    throw new IOException(file + " is no summary: give what `simulate --summary` has written");
+  }
+}

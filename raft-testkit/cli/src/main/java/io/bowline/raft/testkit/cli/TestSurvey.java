@@ -1,0 +1,63 @@
+package io.bowline.raft.testkit.cli;
+
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.Launcher;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+import org.junit.platform.launcher.core.LauncherFactory;
+
+/**
+ * The process that runs unit tests while all mutants sleep. It tells of each test method that holds
+ * how long it takes and which mutants it reaches.
+ */
+final class TestSurvey implements TestExecutionListener {
+  private final String testClass;
+
+  /** The method that runs; its cases, if it has several, count as one test. */
+  private @Nullable TestIdentifier running;
+
+  private long beganNanos;
+  private boolean holds;
+
+  private TestSurvey(String testClass) {
+    this.testClass = testClass;
+  }
+
+  /** {@code args}: names of test classes. */
+  public static void main(String[] args) {
+    ChildJvm.listen();
+    Launcher launcher = LauncherFactory.create();
+    for (String name : args) {
+      launcher.execute(
+          TestProbe.request(DiscoverySelectors.selectClass(name)), new TestSurvey(name));
+      ChildJvm.say(name);
+    }
+    Runtime.getRuntime().halt(0); // threads that tests have left behind
+  }
+
+  @Override
+  public void executionStarted(TestIdentifier test) {
+    if (running == null && test.getSource().orElse(null) instanceof MethodSource) {
+      running = test;
+      beganNanos = System.nanoTime();
+      holds = true;
+    }
+  }
+
+  @Override
+  public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+    holds &= result.getStatus() != TestExecutionResult.Status.FAILED;
+    if (test.equals(running)) {
+      running = null;
+      String reached = String.join(",", MutantSwitch.takeReached());
+      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
+      if (holds) {
+        ChildJvm.say(testClass, test.getUniqueId(), Long.toString(millis), reached);
+      }
+    }
+  }
+}
