@@ -11,6 +11,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -18,27 +19,39 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Rules are cited by page and number, as in "durability O4". Each one that code, docs or scenarios
- * cite has a heading on its page, and each page that they name exists.
- */
+/** Checks that cited design rules, page paths, Markdown links and their anchors all exist. */
 class CitationTest {
   private static final Path ROOT = Path.of("..");
 
   /** Pages whose headings begin with the number of a rule. */
-  private static final List<String> PAGES =
-      List.of("durability", "host-directory", "identity", "protocol");
+  private static final List<String> PAGES = List.of("durability", "identity", "protocol");
+
+  /** The shared log's rules have no page of their own, so their headings carry this prefix. */
+  private static final String SHARED_LOG = "host-directory";
 
   private static final String RULE = "(?:D-[a-z]|[A-Z]?[0-9]+)\\b";
   private static final Pattern CITATION =
       Pattern.compile(
-          "\\b(" + String.join("|", PAGES) + ") (" + RULE + "(?:(?:, | and | to )" + RULE + ")*)");
-  private static final Pattern HEADING = Pattern.compile("(?m)^#+ (" + RULE + ")\\.? ");
+          "\\b("
+              + SHARED_LOG
+              + "|"
+              + String.join("|", PAGES)
+              + ") ("
+              + RULE
+              + "(?:(?:, | and | to )"
+              + RULE
+              + ")*)");
+  private static final Pattern HEADING =
+      Pattern.compile("(?m)^#+ (" + SHARED_LOG + " )?(" + RULE + ")\\.? ");
   private static final Pattern PAGE = Pattern.compile("\\bdocs/[\\w/.-]+\\.(?:md|png|svg)\\b");
-  private static final Pattern LINK = Pattern.compile("]\\(([^)#:]+)(?:#[^)]*)?\\)");
+  private static final Pattern LINK = Pattern.compile("]\\(([^)#:]*)(?:#([^)]*))?\\)");
+  private static final Pattern TITLE = Pattern.compile("(?m)^#{1,6} +(.+)$");
+  private static final Pattern EXPLICIT_ANCHOR = Pattern.compile("<a (?:id|name)=\"([^\"]+)\"");
+  private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
 
-  /** Only the rules about the disk have a letter: a number alone may be anything. */
+  /** Only storage rules are recognizable without a page name, because they start with a letter. */
   private static final Pattern BARE = Pattern.compile("\\b(?:D-[a-i]|[OFP][0-9])\\b");
 
   private static final Pattern COMMENT =
@@ -46,12 +59,12 @@ class CitationTest {
 
   /** Seeded bugs are numbered in the same way, and the rules' own page needs no citation. */
   private static final String HAS_OTHER_NUMBERS =
-      ".*(seeded-bugs.*|found\\.md|durability\\.md|host-directory\\.md|CitationTest\\.java)";
+      ".*(seeded-bugs.*|durability\\.md|CitationTest\\.java)";
 
-  /** Where a line of a comment begins is no place to break a citation. */
+  /** A line break and comment prefix, which may occur in the middle of a citation. */
   private static final Pattern BREAK = Pattern.compile("\\s*\\n\\s*(?:\\*|//|#)?\\s*");
 
-  /** All texts that may cite, by their place. */
+  /** Returns the contents of all source and documentation files, by relative path. */
   private static Map<Path, String> texts() throws IOException {
     Map<Path, String> texts = new TreeMap<>();
     Files.walkFileTree(
@@ -83,13 +96,13 @@ class CitationTest {
       Matcher heading =
           HEADING.matcher(Files.readString(ROOT.resolve("docs/design/" + page + ".md")));
       while (heading.find()) {
-        rules.add(page + " " + heading.group(1));
+        rules.add((heading.group(1) == null ? page : SHARED_LOG) + " " + heading.group(2));
       }
     }
     return rules;
   }
 
-  /** Each rule that a text cites; of "identity 2 to 4" the first and the last. */
+  /** Returns the cited rules. A range such as "identity 2 to 4" yields its two ends. */
   private static Set<String> cited(String text) {
     Set<String> cited = new TreeSet<>();
     Matcher citation = CITATION.matcher(BREAK.matcher(text).replaceAll(" "));
@@ -119,7 +132,7 @@ class CitationTest {
     assertThat(without).isEmpty();
   }
 
-  /** A rule without its page says nothing to a reader who does not know all of them by heart. */
+  /** Rule numbers are ambiguous without their page. */
   @Test
   void noRuleIsCitedWithoutItsPage() throws IOException {
     List<String> bare = new ArrayList<>();
@@ -140,7 +153,7 @@ class CitationTest {
     assertThat(bare).isEmpty();
   }
 
-  /** The comments of a Java file, one after the other on one line; any other text as a whole. */
+  /** Returns each comment of a Java file, or the whole of another file, as a single line. */
   private static List<String> comments(Path file, String text) {
     if (!file.toString().endsWith(".java")) {
       return List.of(BREAK.matcher(text).replaceAll(" "));
@@ -180,20 +193,81 @@ class CitationTest {
   }
 
   @Test
-  void eachLinkOfTheDocsLeadsSomewhere() throws IOException {
+  void markdownLinksAndAnchorsResolve() throws IOException {
     List<String> broken = new ArrayList<>();
 
-    texts()
-        .forEach(
-            (file, text) -> {
-              Matcher link = LINK.matcher(file.toString().endsWith(".md") ? text : "");
-              while (link.find()) {
-                if (!Files.exists(ROOT.resolve(file).resolveSibling(link.group(1)))) {
-                  broken.add(file + " links to " + link.group(1));
-                }
-              }
-            });
+    for (Path file : texts().keySet()) {
+      if (file.toString().endsWith(".md")) {
+        brokenLinks(ROOT.resolve(file)).forEach(link -> broken.add(file + " links to " + link));
+      }
+    }
 
     assertThat(broken).isEmpty();
+  }
+
+  @Test
+  void linkCheckReportsMissingFilesAndAnchors(@TempDir Path directory) throws IOException {
+    Files.writeString(
+        directory.resolve("other.md"),
+        """
+        # 3. A peer's `exit`
+        ## Steps
+        ## Steps
+        <a id="explicit"></a>
+        ```sh
+        # comment
+        ```
+        """);
+    Path page =
+        Files.writeString(
+            directory.resolve("page.md"),
+            """
+            # Top
+            [a](#top) [b](other.md#3-a-peers-exit) [c](other.md#steps-1) [d](other.md#explicit)
+            [e](https://example.com/#external) [f](other.md)
+            [g](#steps) [h](other.md#comment) [i](missing.md)
+            """);
+
+    assertThat(brokenLinks(page)).containsExactly("#steps", "other.md#comment", "missing.md");
+  }
+
+  private static List<String> brokenLinks(Path page) throws IOException {
+    List<String> broken = new ArrayList<>();
+    Matcher link = LINK.matcher(Files.readString(page));
+    while (link.find()) {
+      String path = link.group(1);
+      String anchor = link.group(2);
+      Path target = path.isEmpty() ? page : page.resolveSibling(path);
+      if (!Files.exists(target)) {
+        broken.add(path);
+      } else if (anchor != null
+          && target.toString().endsWith(".md")
+          && !anchors(target).contains(anchor)) {
+        broken.add(path + "#" + anchor);
+      }
+    }
+    return broken;
+  }
+
+  /** Returns a page's explicit anchors and those that GitHub derives from its headings. */
+  private static Set<String> anchors(Path page) throws IOException {
+    String text = CODE_BLOCK.matcher(Files.readString(page)).replaceAll("");
+    Set<String> anchors = new HashSet<>();
+    Matcher title = TITLE.matcher(text);
+    while (title.find()) {
+      String slug =
+          title
+              .group(1)
+              .strip()
+              .toLowerCase(Locale.ROOT)
+              .replaceAll("]\\([^)]*\\)|[^\\p{L}\\p{N} _-]", "")
+              .replace(' ', '-');
+      String unique = slug;
+      for (int repeat = 1; !anchors.add(unique); repeat++) {
+        unique = slug + "-" + repeat;
+      }
+    }
+    EXPLICIT_ANCHOR.matcher(text).results().forEach(anchor -> anchors.add(anchor.group(1)));
+    return anchors;
   }
 }

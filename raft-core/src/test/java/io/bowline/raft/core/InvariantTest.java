@@ -31,7 +31,7 @@ import org.junit.jupiter.api.TestFactory;
 
 /** Each invariant is broken on purpose and seen to be reported; the docs list the same. */
 class InvariantTest {
-  private static final Path DOCS = Path.of("../docs/design/invariants.md");
+  private static final Path DOCS = Path.of("../docs/design/protocol.md");
   private static final Peer N1 = ScenarioWorld.peerOf(NodeId.of("n1"));
   private static final Peer N2 = ScenarioWorld.peerOf(NodeId.of("n2"));
   private static final Peer N3 = ScenarioWorld.peerOf(NodeId.of("n3"));
