@@ -46,7 +46,7 @@ final class FaultMix {
     new SnapshotMix(this, simulation.random("snapshots")).begin();
     new TimingMix(this, nemesis, simulation.random("timing")).begin();
     new MemberMix(this, nemesis, cluster, simulation.random("members")).begin();
-    new LeadershipMix(this, cluster, simulation.random("leadership")).begin();
+    new LeadershipMix(this, nemesis, cluster, simulation.random("leadership")).begin();
   }
 
   private boolean oneIn(int seeds) {

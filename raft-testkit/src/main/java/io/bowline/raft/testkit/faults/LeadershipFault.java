@@ -153,6 +153,17 @@ public sealed interface LeadershipFault extends Fault {
     }
   }
 
+  /**
+   * A voter restarts during a lease without its snapshots, which were its only record that the
+   * group uses leases. Meanwhile another follower asks for its vote.
+   */
+  record LostLeaseBound(NodeId node) implements LeadershipFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      return LeaseBoundLoss.inject(cluster, cluster.slot(node));
+    }
+  }
+
   /** The transports of those nodes say that the leader is gone, whatever is true. */
   record FalseHint(SortedSet<NodeId> told) implements LeadershipFault {
     @Override

@@ -5,6 +5,7 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.faults.LeadershipFault.Aim;
 import io.bowline.raft.testkit.faults.LeadershipFault.Mishap;
 import io.bowline.raft.testkit.faults.LeadershipFault.Vice;
+import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.util.TreeSet;
 
@@ -13,11 +14,13 @@ final class LeadershipMix {
   private static final long SECOND = 1_000_000_000L;
 
   private final FaultMix mix;
+  private final Nemesis nemesis;
   private final Cluster cluster;
   private final Prng random;
 
-  LeadershipMix(FaultMix mix, Cluster cluster, Prng random) {
+  LeadershipMix(FaultMix mix, Nemesis nemesis, Cluster cluster, Prng random) {
     this.mix = mix;
+    this.nemesis = nemesis;
     this.cluster = cluster;
     this.random = random;
   }
@@ -48,6 +51,15 @@ final class LeadershipMix {
           () -> new LeaderStorm.StoodClock(8 * SECOND, false, random.nextLong(1L << 32)),
           8,
           9);
+    } else if (nemesis.allows(FaultArea.DISK) && nemesis.allows(FaultArea.NODE)) {
+      Prng draws = random.split("lost lease bound");
+      NodeId voter = cluster.id(draws.nextInt(cluster.protocol().foundings().founders()));
+      mix.once(
+          draws.nextInt(6) == 0,
+          4 * SECOND,
+          () -> new LeadershipFault.LostLeaseBound(voter),
+          10,
+          15);
     }
   }
 

@@ -118,6 +118,10 @@ public final class Nemesis {
     }
   }
 
+  boolean allows(FaultArea area) {
+    return areas.contains(area);
+  }
+
   /** Now, if its area is on and its machines are there; behind a calm if there is one. */
   void strike(Fault fault, long length) {
     if (stopped || !areas.contains(fault.area()) || !FaultText.fits(fault, cluster)) {

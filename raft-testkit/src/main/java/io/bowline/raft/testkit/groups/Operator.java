@@ -81,21 +81,25 @@ final class Operator {
   }
 
   /**
-   * Half of the time, starts a request whose messages are lost until the next step is done. The
-   * request would change nothing now, but would undo that step if it were obeyed afterwards.
+   * Usually starts a request whose messages are lost until the next step is done. The request would
+   * change nothing now, but would undo that step if it were obeyed afterwards.
    */
   private void stall(
       int target,
       Function<GroupAdmin, CompletableFuture<GroupsOutcome<NodeId>>> request,
       Runnable then) {
-    Host sender = any(world.hosts);
-    RaftNode<?, ?> node = sender.node(World.EVERYWHERE);
-    if (node == null || sender.slot == target || random.nextBoolean()) {
+    if (random.nextInt(4) == 0) {
       then.run();
       return;
     }
-    GroupAdmin admin = node.admin().within(Duration.ofSeconds(30)).groups();
-    var unused = world.stalled.start(() -> request.apply(admin)).thenAccept(this::countRefusal);
+    // Every other host sends it, because a request is forgotten when its sender crashes.
+    for (Host sender : world.hosts) {
+      RaftNode<?, ?> node = sender.node(World.EVERYWHERE);
+      if (node != null && sender.slot != target) {
+        GroupAdmin admin = node.admin().within(Duration.ofSeconds(30)).groups();
+        var unused = world.stalled.start(() -> request.apply(admin)).thenAccept(this::countRefusal);
+      }
+    }
     // Hosts order two requests only if they start more than a nonce's lifetime apart.
     world.after(3 * SECOND, "the operator abandons a request", then);
   }
