@@ -8,7 +8,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'group {{ $labels.group }} has no leader: it takes no write'
+          summary: 'Group {{ $labels.group }} has no leader and cannot accept writes'
           runbook: docs/operations/no-leader.md
       - alert: BowlineMemberMissing
         expr: sum by (job, group) (bowline_serving) < max by (job, group) (bowline_members)
@@ -16,14 +16,14 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'a member of group {{ $labels.group }} is down, has halted or does not serve'
+          summary: 'A member of group {{ $labels.group }} is down, halted or unhealthy'
           runbook: docs/operations/health.md
       - alert: BowlineLeaderFlaps
         expr: max by (job, group) (increase(bowline_elections_total[5m])) > 4
         labels:
           severity: warning
         annotations:
-          summary: 'group {{ $labels.group }} changes its leader again and again'
+          summary: 'Group {{ $labels.group }} had more than four elections in five minutes'
           runbook: docs/operations/no-leader.md
       - alert: BowlinePeerLags
         expr: max by (job, group, peer) (min_over_time(bowline_peer_lag_entries[30s])) > 1000
@@ -31,7 +31,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.peer }} of group {{ $labels.group }} stays far behind its leader'
+          summary: 'Member {{ $labels.peer }} of group {{ $labels.group }} is more than 1,000 entries behind the leader'
           runbook: docs/operations/stalled.md
       - alert: BowlineSlowDisk
         expr: histogram_quantile(0.99, sum by (job, group, node, le) (rate(bowline_log_fsync_seconds_bucket[1m]))) > 0.1
@@ -39,5 +39,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'the disk of {{ $labels.node }} in group {{ $labels.group }} is slow'
+          summary: 'The p99 fsync latency of node {{ $labels.node }} in group {{ $labels.group }} is above 100 ms'
           runbook: docs/operations/stalled.md

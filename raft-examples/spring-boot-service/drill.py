@@ -2,7 +2,7 @@
 """Leads three processes of the Boot service from health through trouble, under Prometheus; takes eight minutes.
 
 Each query of docs/operations/metrics.md must have a result. Each rule of alerts.yml must be silent in health and fire in
-its trouble. The lines that the nodes print go to target/drill/log.md, and with --write into docs/operations/log.md.
+its trouble. The lines that the nodes print go to target/drill/log.md.
 Needs the service's jar, prometheus, promtool, strace, and the right to trace a process. Exit code 1 if a step fails.
 """
 import json
@@ -242,9 +242,6 @@ def table():
     rows = [f'| {situation} | ' + '<br>'.join(f'`{line}`' for line in lines) + ' |\n' for situation, lines in situations]
     text = '| what happens | the log |\n|---|---|\n' + ''.join(rows)
     (WORK / 'log.md').write_text(text)
-    if '--write' in sys.argv:
-        page = OPERATIONS / 'log.md'
-        page.write_text(re.sub(r'\| what happens .*\n(\|.*\n)+', lambda _: text, page.read_text()))
 
 
 if not JAR.exists():
