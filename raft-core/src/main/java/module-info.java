@@ -16,9 +16,9 @@ module io.bowline.raft {
   exports io.bowline.raft.transport;
   exports io.bowline.raft.core to
       io.bowline.raft.testkit;
-  exports io.bowline.raft.founding to
+  exports io.bowline.raft.bootstrap to
       io.bowline.raft.testkit;
-  exports io.bowline.raft.host to
+  exports io.bowline.raft.multigroup to
       io.bowline.raft.testkit;
   exports io.bowline.raft.storage.shared to
       io.bowline.raft.testkit;
@@ -28,6 +28,22 @@ module io.bowline.raft {
   exports io.bowline.raft.threads to
       io.bowline.raft.grpc;
   exports io.bowline.raft.runtime to
+      io.bowline.raft.testkit;
+  exports io.bowline.raft.runtime.apply to
+      io.bowline.raft.testkit;
+  exports io.bowline.raft.runtime.exec to
+      io.bowline.raft.testkit;
+  exports io.bowline.raft.runtime.handshake to
+      io.bowline.raft.testkit;
+  exports io.bowline.raft.runtime.log to
+      io.bowline.raft.testkit;
+  exports io.bowline.raft.runtime.observe to
+      io.bowline.raft.testkit;
+  exports io.bowline.raft.runtime.peer to
+      io.bowline.raft.testkit;
+  exports io.bowline.raft.runtime.request to
+      io.bowline.raft.testkit;
+  exports io.bowline.raft.runtime.session to
       io.bowline.raft.testkit;
 
   // the testkit walks over a node's objects and finds what is never given back
@@ -39,9 +55,9 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   opens io.bowline.raft.disk to
       io.bowline.raft.testkit;
-  opens io.bowline.raft.founding to
+  opens io.bowline.raft.bootstrap to
       io.bowline.raft.testkit;
-  opens io.bowline.raft.host to
+  opens io.bowline.raft.multigroup to
       io.bowline.raft.testkit;
   opens io.bowline.raft.storage.shared to
       io.bowline.raft.testkit;
@@ -50,6 +66,22 @@ module io.bowline.raft {
   opens io.bowline.raft.model to
       io.bowline.raft.testkit;
   opens io.bowline.raft.runtime to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.apply to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.exec to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.handshake to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.log to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.observe to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.peer to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.request to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.session to
       io.bowline.raft.testkit;
   opens io.bowline.raft.storage to
       io.bowline.raft.testkit;

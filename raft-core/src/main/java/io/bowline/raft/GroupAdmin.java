@@ -1,13 +1,13 @@
 package io.bowline.raft;
 
-import io.bowline.raft.host.HostWord;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.FoundingStatus;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.runtime.NodeEnvironment;
+import io.bowline.raft.multigroup.HostMessage;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -52,7 +52,7 @@ public final class GroupAdmin {
   public CompletableFuture<GroupsOutcome<NodeId>> create(GroupId group, Membership initial) {
     return ask(
         initial.members().stream().map(Member::id).toList(),
-        errand -> new HostWord.Make(errand, group, initial));
+        errand -> new HostMessage.Make(errand, group, initial));
   }
 
   /**
@@ -63,7 +63,7 @@ public final class GroupAdmin {
    * @return what became of it
    */
   public CompletableFuture<GroupsOutcome<NodeId>> join(GroupId group, NodeId on) {
-    return ask(List.of(on), errand -> new HostWord.Make(errand, group, null));
+    return ask(List.of(on), errand -> new HostMessage.Make(errand, group, null));
   }
 
   /**
@@ -79,11 +79,11 @@ public final class GroupAdmin {
    */
   public CompletableFuture<GroupsOutcome<NodeId>> destroy(
       GroupId group, FoundingId founding, Collection<NodeId> on) {
-    return ask(on, errand -> new HostWord.Destroy(errand, group, founding));
+    return ask(on, errand -> new HostMessage.Destroy(errand, group, founding));
   }
 
   private CompletableFuture<GroupsOutcome<NodeId>> ask(
-      Collection<NodeId> hosts, LongFunction<HostWord.Request> word) {
+      Collection<NodeId> hosts, LongFunction<HostMessage.Request> word) {
     Map<NodeId, CompletableFuture<String>> all = new TreeMap<>();
     hosts.forEach(other -> all.put(other, host.commons.errands.ask(other, word, withinNanos)));
     return GroupsOutcome.of(all, host.environment().executor(NodeEnvironment.Stage.CALLBACK));

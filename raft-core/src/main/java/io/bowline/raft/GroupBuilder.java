@@ -7,10 +7,10 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Problems;
-import io.bowline.raft.runtime.NodeEnvironment;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.NodeSetup;
-import io.bowline.raft.runtime.NodeWorld;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
@@ -163,7 +163,7 @@ public final class GroupBuilder<C, R> {
   public RaftNode<C, R> bootstrap(Membership initial) throws RaftException {
     check(initial);
     host.nodes.requireOpen();
-    FoundDirectory found = find();
+    StoragePrecheck found = find();
     found.requireEmptyToBootstrap();
     return open("bootstrap", found, bootstrapping(initial), initial, false);
   }
@@ -192,9 +192,9 @@ public final class GroupBuilder<C, R> {
   }
 
   private RaftNode<C, R> resumeWith(@Nullable Membership hints) throws RaftException {
-    check(hints == null ? List.of() : InitialList.addressProblems(hints), null);
+    check(hints == null ? List.of() : InitialMembersValidator.addressProblems(hints), null);
     host.nodes.requireOpen();
-    FoundDirectory found = find();
+    StoragePrecheck found = find();
     found.requireOneToResume();
     return open("resume", found, resuming(), hints, false);
   }
@@ -215,7 +215,7 @@ public final class GroupBuilder<C, R> {
   public RaftNode<C, R> bootstrapOrResume(Membership initial) throws RaftException {
     check(initial);
     host.nodes.requireOpen();
-    FoundDirectory found = find();
+    StoragePrecheck found = find();
     Opening opening = found.isEmpty() ? bootstrapping(initial) : resuming();
     return open("bootstrapOrResume", found, opening, initial, true);
   }
@@ -232,7 +232,7 @@ public final class GroupBuilder<C, R> {
   public RaftNode<C, R> join() throws RaftException {
     check(List.of(), null);
     host.nodes.requireOpen();
-    FoundDirectory found = find();
+    StoragePrecheck found = find();
     found.requireNoFounderToJoin();
     Membership self = Membership.of(Member.voter(host.node(), host.address()));
     Opening joining =
@@ -242,8 +242,8 @@ public final class GroupBuilder<C, R> {
     return open("join", found, found.isEmpty() ? joining : resuming(), null, false);
   }
 
-  private FoundDirectory find() throws RaftException {
-    return FoundDirectory.at(place(world()), placeName(), group, host.node());
+  private StoragePrecheck find() throws RaftException {
+    return StoragePrecheck.at(place(world()), placeName(), group, host.node());
   }
 
   private String placeName() {
@@ -264,7 +264,7 @@ public final class GroupBuilder<C, R> {
 
   private void check(Membership initial) {
     Objects.requireNonNull(initial, "initial=null: give the list of all initial members");
-    check(InitialList.problems(initial, host.node()), initial.settings());
+    check(InitialMembersValidator.problems(initial, host.node()), initial.settings());
   }
 
   private void check(List<String> ofList, @Nullable GroupSettings settings) {
@@ -295,11 +295,11 @@ public final class GroupBuilder<C, R> {
     problems.throwIfAny();
   }
 
-  private NodeWorld world() {
-    return new NodeWorld(host.environment(), group, host.node());
+  private GuardedEnvironment world() {
+    return new GuardedEnvironment(host.environment(), group, host.node());
   }
 
-  private StorageProvider place(NodeWorld world) {
+  private StorageProvider place(GuardedEnvironment world) {
     return storage != null
         ? storage
         : new SegmentedStorage(
@@ -321,12 +321,12 @@ public final class GroupBuilder<C, R> {
    */
   private RaftNode<C, R> open(
       String call,
-      FoundDirectory found,
+      StoragePrecheck found,
       Opening opening,
       @Nullable Membership given,
       boolean listensFirst)
       throws RaftException {
-    NodeWorld world = world();
+    GuardedEnvironment world = world();
     if (found.isEmpty()) {
       host.commons.requestGuard.recordChange(group);
     }
@@ -339,8 +339,9 @@ public final class GroupBuilder<C, R> {
     RaftNode<C, R> node = null;
     try {
       found.say(call, opened.identity());
-      Restorable.require(host.node(), group, stateMachine, opened);
-      GivenList list = given == null ? null : new GivenList(group, host.node(), given);
+      RestorePrecheck.require(host.node(), group, stateMachine, opened);
+      ConfiguredMembers list =
+          given == null ? null : new ConfiguredMembers(group, host.node(), given);
       if (list != null && listensFirst) {
         list.requireSameWhileFounding(opened.identity());
       }
@@ -371,7 +372,10 @@ public final class GroupBuilder<C, R> {
   }
 
   private RaftNode<C, R> wire(
-      NodeWorld world, RaftStorage opened, @Nullable Membership given, boolean listensFirst)
+      GuardedEnvironment world,
+      RaftStorage opened,
+      @Nullable Membership given,
+      boolean listensFirst)
       throws RaftException {
     StateMachineAdapter<C, R> adapter =
         new StateMachineAdapter<>(
@@ -380,9 +384,9 @@ public final class GroupBuilder<C, R> {
     NodeSetup setup =
         new NodeSetup(
             group,
-            NodeLimits.ofCore(
+            RaftConfigConverter.ofCore(
                 config, opened.identity(), host.commons.restAfterNanos(config, storage)),
-            NodeLimits.ofRuntime(config, snapshots),
+            RaftConfigConverter.ofRuntime(config, snapshots),
             opened,
             host.transport(),
             world,

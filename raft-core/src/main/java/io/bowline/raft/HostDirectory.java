@@ -1,15 +1,15 @@
 package io.bowline.raft;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.runtime.Foreign;
-import io.bowline.raft.runtime.NodeEnvironment;
-import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * the callback executor. Its host closes it.
  */
 public final class HostDirectory {
-  private static final GuardedLog LOG = GuardedLog.of(HostDirectory.class);
+  private static final GuardedLogger LOG = GuardedLogger.of(HostDirectory.class);
 
   /** Opens or ends a group; blocks. */
   private interface Work {
@@ -46,7 +46,7 @@ public final class HostDirectory {
   private final GroupFactory factory;
   private final Set<GroupId> workedOn = ConcurrentHashMap.newKeySet();
 
-  private final Set<PacedOpening> openings = ConcurrentHashMap.newKeySet();
+  private final Set<PacedGroupOpener> openings = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   private HostDirectory(
@@ -162,8 +162,8 @@ public final class HostDirectory {
   private CompletableFuture<GroupsOutcome<GroupId>> paced(
       Map<GroupId, Work> all, IntConsumer progress) {
     all.keySet().removeAll(host.groups.keySet());
-    PacedOpening opening =
-        new PacedOpening(
+    PacedGroupOpener opening =
+        new PacedGroupOpener(
             host,
             all.keySet(),
             group -> run(group, Objects.requireNonNull(all.get(group))),
@@ -316,7 +316,7 @@ public final class HostDirectory {
               + ". Fix the cause and repeat the request",
           e);
     } finally {
-      Foreign.clean(wasInterrupted);
+      UserCodeGuard.clean(wasInterrupted);
     }
   }
 
@@ -351,6 +351,6 @@ public final class HostDirectory {
   void close() {
     log.close();
     closed = true;
-    openings.forEach(PacedOpening::stop);
+    openings.forEach(PacedGroupOpener::stop);
   }
 }

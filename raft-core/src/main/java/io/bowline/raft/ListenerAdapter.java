@@ -3,10 +3,10 @@ package io.bowline.raft;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
-import io.bowline.raft.runtime.Foreign;
-import io.bowline.raft.runtime.NodeEnvironment;
-import io.bowline.raft.runtime.NodeEvents;
-import io.bowline.raft.runtime.NodeWorld;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.observe.NodeEventListener;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * Turns a node's events into calls of the embedder's listener: one at a time, in order, on the
  * callback executor, whatever that executor does.
  */
-final class ListenerAdapter implements NodeEvents {
+final class ListenerAdapter implements NodeEventListener {
   private final RaftListener listener;
   private final Executor executor;
-  private final Foreign foreign;
+  private final UserCodeGuard foreign;
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
   private boolean running;
 
@@ -30,7 +30,7 @@ final class ListenerAdapter implements NodeEvents {
   private @Nullable NodeId leader;
   private long leaderTerm;
 
-  ListenerAdapter(RaftListener listener, NodeWorld world) {
+  ListenerAdapter(RaftListener listener, GuardedEnvironment world) {
     this.listener = listener;
     this.foreign = world.foreign();
     this.executor = world.executor(NodeEnvironment.Stage.CALLBACK);

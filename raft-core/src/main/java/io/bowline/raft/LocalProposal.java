@@ -5,7 +5,7 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.runtime.Proposal;
+import io.bowline.raft.runtime.request.Proposal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,7 @@ package io.bowline.raft;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.runtime.Query;
+import io.bowline.raft.runtime.request.Query;
 import java.util.concurrent.CompletableFuture;
 
 /** A read asked in this process: ends in a future. */

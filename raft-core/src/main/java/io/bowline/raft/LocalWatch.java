@@ -3,11 +3,11 @@ package io.bowline.raft;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.runtime.Watch;
+import io.bowline.raft.runtime.request.AppliedIndexWatch;
 import java.util.concurrent.CompletableFuture;
 
 /** A watch of this process: ends in a future. */
-final class LocalWatch extends Watch {
+final class LocalWatch extends AppliedIndexWatch {
   private final RaftNode<?, ?> node;
   private final long watched;
   private final CompletableFuture<Outcome<Long>> outcome = new CompletableFuture<>();

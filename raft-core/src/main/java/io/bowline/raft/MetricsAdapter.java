@@ -2,8 +2,8 @@ package io.bowline.raft;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.runtime.Foreign;
-import io.bowline.raft.runtime.NodeMetrics;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.observe.NodeMetrics;
 import org.jspecify.annotations.Nullable;
 
 /** The runtime's figures, handed to the embedder's sink. */
@@ -39,7 +39,8 @@ record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics.Sink {
   }
 
   /** Of one node; none without a sink, or if that throws. */
-  static NodeMetrics of(@Nullable RaftMetrics sink, GroupId group, NodeId node, Foreign foreign) {
+  static NodeMetrics of(
+      @Nullable RaftMetrics sink, GroupId group, NodeId node, UserCodeGuard foreign) {
     NodeMetrics.Sink[] made = new NodeMetrics.Sink[1];
     if (sink != null) {
       foreign.call("the metrics", () -> made[0] = new MetricsAdapter(sink.node(group, node)));

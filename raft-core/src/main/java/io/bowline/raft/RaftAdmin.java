@@ -13,10 +13,10 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.RaftEvent;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.TransferOutcome;
-import io.bowline.raft.runtime.AdminRequests;
-import io.bowline.raft.runtime.Backup;
+import io.bowline.raft.runtime.BackupJob;
 import io.bowline.raft.runtime.NodeRuntime;
-import io.bowline.raft.threads.StackRoom;
+import io.bowline.raft.runtime.request.AdminRequests;
+import io.bowline.raft.threads.StackSpaceProbe;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
@@ -174,7 +174,7 @@ public final class RaftAdmin {
    * @return with the index for {@link #at}
    */
   public CompletableFuture<Done> members() {
-    StackRoom.require();
+    StackSpaceProbe.require();
     CompletableFuture<Done> told = new CompletableFuture<>();
     runtime.status(
         core ->
@@ -325,10 +325,10 @@ public final class RaftAdmin {
    * @return what became of it
    */
   public CompletableFuture<MembershipOutcome> change(List<MemberChange> changes) {
-    StackRoom.require();
+    StackSpaceProbe.require();
     List<MemberChange> all = List.copyOf(changes);
     try {
-      WishCheck.require(all, timeout, bytes);
+      MemberChangeValidator.require(all, timeout, bytes);
     } catch (ConfigException e) {
       return CompletableFuture.completedFuture(
           new Refused(Reason.INVALID, String.valueOf(e.getMessage())));
@@ -365,7 +365,7 @@ public final class RaftAdmin {
   }
 
   private CompletableFuture<TransferOutcome> transferTo(@Nullable NodeId to) {
-    StackRoom.require();
+    StackSpaceProbe.require();
     CompletableFuture<TransferOutcome> told = new CompletableFuture<>();
     runtime.adminRequests().transferLeadership(to, told::complete);
     return told;
@@ -380,10 +380,10 @@ public final class RaftAdmin {
    * @return what became of it
    */
   public CompletableFuture<BackupOutcome> backup(OutputStream sink) {
-    StackRoom.require();
+    StackSpaceProbe.require();
     CompletableFuture<BackupOutcome> told = new CompletableFuture<>();
     long nanos = Math.min(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.DAYS.toNanos(365));
-    Backup.begin(runtime, Objects.requireNonNull(sink, "sink"), nanos, told::complete);
+    BackupJob.begin(runtime, Objects.requireNonNull(sink, "sink"), nanos, told::complete);
     return told;
   }
 
@@ -392,7 +392,7 @@ public final class RaftAdmin {
    * One whose joint configuration or last entry is in the log cannot be ended, and goes on.
    */
   public void cancel() {
-    StackRoom.require();
+    StackSpaceProbe.require();
     runtime.adminRequests().cancelChange();
   }
 }

@@ -3,17 +3,17 @@ package io.bowline.raft;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.Tracer;
-import io.bowline.raft.runtime.Foreign;
-import io.bowline.raft.runtime.NodeEnvironment;
-import io.bowline.raft.runtime.NodeMetrics;
-import io.bowline.raft.runtime.SimulatorDoor;
+import io.bowline.raft.runtime.exec.EnvironmentInjector;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.transport.LocalNode;
@@ -41,9 +41,9 @@ public final class RaftHost implements AutoCloseable {
   private final @Nullable Tracer tracer;
   private final boolean ownsEnvironment;
   private final int maxMessageBytes;
-  final HostGroups nodes;
+  final GroupRegistry nodes;
   final Map<GroupId, RaftNode<?, ?>> groups;
-  final Commons commons;
+  final HostServices commons;
 
   private RaftHost(
       ClusterId cluster,
@@ -59,9 +59,9 @@ public final class RaftHost implements AutoCloseable {
     this.metrics = given.metrics;
     this.tracer = given.tracer;
     this.maxMessageBytes = given.maxMessageBytes;
-    this.nodes = new HostGroups(node);
+    this.nodes = new GroupRegistry(node);
     this.groups = nodes.open;
-    this.commons = new Commons(this, given.quiesceAfter, given.cacheBytes);
+    this.commons = new HostServices(this, given.quiesceAfter, given.cacheBytes);
   }
 
   /**
@@ -180,7 +180,7 @@ public final class RaftHost implements AutoCloseable {
     return tracer;
   }
 
-  NodeMetrics metricsOf(GroupId group, Foreign foreign) {
+  NodeMetrics metricsOf(GroupId group, UserCodeGuard foreign) {
     return MetricsAdapter.of(metrics, group, node, foreign);
   }
 
@@ -217,7 +217,7 @@ public final class RaftHost implements AutoCloseable {
   /** Collects the parts of a host. */
   public static final class Builder {
     static {
-      SimulatorDoor.leadsTo((builder, world) -> ((Builder) builder).environment(world));
+      EnvironmentInjector.leadsTo((builder, world) -> ((Builder) builder).environment(world));
     }
 
     private @Nullable ClusterId cluster;
@@ -402,13 +402,13 @@ public final class RaftHost implements AutoCloseable {
       problems.given("node", node, "give this node an id of its own");
       problems.given("transport", transport, "give it a GrpcTransport");
       problems.within("maxMessageBytes", maxMessageBytes, 64 << 10, 64 << 20);
-      Commons.check(problems, quiesceAfter, cacheBytes, balances ? transport : null);
+      HostServices.check(problems, quiesceAfter, cacheBytes, balances ? transport : null);
       problems.unless(
           environment == null || (callbackExecutor == null && disk == null),
           "environment=%s comes with an executor and a disk of its own: set it or them",
           environment);
       problems.throwIfAny();
-      String unusable = GuardedLog.unusable(Logger.class);
+      String unusable = GuardedLogger.unusable(Logger.class);
       if (unusable != null) {
         throw new RaftException(unusable);
       }
@@ -426,7 +426,7 @@ public final class RaftHost implements AutoCloseable {
       try {
         carrier.start(
             new LocalNode(ofCluster, self, Membership.FEATURE_LEVEL, maxMessageBytes),
-            new HostHandler(host));
+            new InboundRouter(host));
       } catch (IOException e) {
         if (owns) {
           world.close();

@@ -1,6 +1,6 @@
 package io.bowline.raft;
 
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.EntryType;
@@ -15,10 +15,10 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SnapshotOutcome;
-import io.bowline.raft.runtime.Foreign;
 import io.bowline.raft.runtime.NodeRuntime;
-import io.bowline.raft.runtime.ReplyBuffer;
-import io.bowline.raft.threads.StackRoom;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.request.ReplyBuffer;
+import io.bowline.raft.threads.StackSpaceProbe;
 import io.bowline.raft.transport.Greetings;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param <R> a reply
  */
 public final class RaftNode<C, R> implements AutoCloseable {
-  private static final GuardedLog LOG = GuardedLog.of(RaftNode.class);
+  private static final GuardedLogger LOG = GuardedLogger.of(RaftNode.class);
   static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
   final RaftHost host;
@@ -97,7 +97,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     } catch (Exception | Error thrown) {
       return CompletableFuture.completedFuture(refused(StateMachineAdapter.encodeThrew(thrown)));
     } finally {
-      Foreign.clean(interrupted); // what the codec leaves on its caller's thread
+      UserCodeGuard.clean(interrupted); // what the codec leaves on its caller's thread
     }
     if (bytes.length > config.maxCommandBytes()) {
       throw new CommandTooLargeException(bytes.length, config.maxCommandBytes());
@@ -113,7 +113,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
 
   CompletableFuture<Outcome<R>> propose(
       EntryType type, @Nullable SessionHeader session, byte[] payload) {
-    StackRoom.require();
+    StackSpaceProbe.require();
     Payload bytes = Payload.of(payload);
     LocalProposal<R> proposal = new LocalProposal<>(this, type, session, bytes, deadline());
     runtime.traces().submitted(proposal, proposal.outcome());
@@ -149,7 +149,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    */
   public CompletableFuture<Outcome<R>> read(C query, ReadMode mode) {
     Objects.requireNonNull(mode, "mode");
-    StackRoom.require();
+    StackSpaceProbe.require();
     LocalQuery<C, R> read = new LocalQuery<>(this, query, mode, deadline());
     Refusal refusal = runtime.read(List.of(read), false);
     if (refusal != null) {
@@ -169,7 +169,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    *     Refusal.NotLeader} if this node does not lead, or steps down
    */
   public CompletableFuture<Outcome<Long>> watch(long index, Reach reach) {
-    StackRoom.require();
+    StackSpaceProbe.require();
     LocalWatch watch = new LocalWatch(this, index, Objects.requireNonNull(reach), deadline());
     Refusal refusal =
         index < 0
@@ -188,8 +188,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
    *     should not block, see {@link RaftHost.Builder#callbackExecutor}
    */
   public CompletableFuture<Outcome<RaftSession<C, R>>> openSession() {
-    StackRoom.require();
-    OpeningProposal<C, R> opening = new OpeningProposal<>(this, drawKey(), deadline());
+    StackSpaceProbe.require();
+    OpenSessionProposal<C, R> opening = new OpenSessionProposal<>(this, drawKey(), deadline());
     Refusal refusal = runtime.propose(List.of(opening), false);
     if (refusal != null) {
       opening.refused(refusal);
@@ -214,7 +214,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    *     on the disk and was read back, or with the reason why there is none
    */
   public CompletableFuture<SnapshotOutcome> snapshot() {
-    StackRoom.require();
+    StackSpaceProbe.require();
     CompletableFuture<SnapshotOutcome> outcome = new CompletableFuture<>();
     runtime.snapshot(outcome::complete);
     return outcome;
@@ -232,7 +232,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
 
   /** A client's requests, all for this group; the caller flushes the buffer afterwards. */
   void requests(List<ClientRequest> batch, Greetings greetings, ReplyBuffer replies) {
-    new ClientRequests<>(this, adapter, config, host.environment().nanoTime(), replies)
+    new ClientRequestBatch<>(this, adapter, config, host.environment().nanoTime(), replies)
         .take(batch, greetings);
   }
 
@@ -295,12 +295,13 @@ public final class RaftNode<C, R> implements AutoCloseable {
    *     {@link RaftHost.Builder#callbackExecutor}
    */
   public CompletableFuture<NodeStatus> status() {
-    StackRoom.require();
+    StackSpaceProbe.require();
     CompletableFuture<NodeStatus> picture = new CompletableFuture<>();
     runtime.status(
         core ->
             picture.complete(
-                new StatusPicture(runtime, core, host.environment().nanoTime(), config).status()));
+                new StatusAssembler(runtime, core, host.environment().nanoTime(), config)
+                    .status()));
     return picture;
   }
 
@@ -377,7 +378,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
 
   /** Begins the end; completes on a stage of ours, so nothing of an embedder's is chained to it. */
   CompletableFuture<@Nullable Void> end(Duration patience) {
-    StackRoom.require();
+    StackSpaceProbe.require();
     CompletableFuture<@Nullable Void> closed =
         runtime.close(TimeUnit.NANOSECONDS.convert(patience) / 2);
     return CompletableFuture.allOf(

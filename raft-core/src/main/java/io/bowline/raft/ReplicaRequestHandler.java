@@ -1,13 +1,13 @@
 package io.bowline.raft;
 
-import io.bowline.raft.host.Errands;
-import io.bowline.raft.host.HostWord;
-import io.bowline.raft.host.Line;
-import io.bowline.raft.host.ReplicaRequestGuard;
-import io.bowline.raft.host.ReplicaRequestGuard.Verdict;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.multigroup.HostMessage;
+import io.bowline.raft.multigroup.HostMessageSender;
+import io.bowline.raft.multigroup.RemoteGroupRequests;
+import io.bowline.raft.multigroup.ReplicaRequestGuard;
+import io.bowline.raft.multigroup.ReplicaRequestGuard.Verdict;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Receives requests to create or destroy a replica on this host, refuses the stale ones, and passes
- * the others to a host directory. {@link Errands} is the sending side.
+ * the others to a host directory. {@link RemoteGroupRequests} is the sending side.
  *
  * <p>Thread-safe, and does no I/O on the caller's thread. Checking a request and starting its work
  * are one atomic step. Answers are sent outside the lock, because the transport is user code.
@@ -27,10 +27,13 @@ final class ReplicaRequestHandler {
   private final RaftHost host;
   private final List<HostDirectory> directories;
   private final ReplicaRequestGuard guard;
-  private final Line line;
+  private final HostMessageSender line;
 
   ReplicaRequestHandler(
-      RaftHost host, List<HostDirectory> directories, ReplicaRequestGuard guard, Line line) {
+      RaftHost host,
+      List<HostDirectory> directories,
+      ReplicaRequestGuard guard,
+      HostMessageSender line) {
     this.host = host;
     this.directories = directories;
     this.guard = guard;
@@ -38,19 +41,20 @@ final class ReplicaRequestHandler {
   }
 
   /** Handles a request from an older release, which carries nothing that could show it is stale. */
-  void onPlainRequest(NodeId from, HostWord.Request request) {
-    if (!Errands.isCompatibilityCopy(request)) {
+  void onPlainRequest(NodeId from, HostMessage.Request request) {
+    if (!RemoteGroupRequests.isCompatibilityCopy(request)) {
       handle(from, request, null);
     }
   }
 
-  void onGuardedRequest(NodeId from, HostWord.Guarded guarded) {
+  void onGuardedRequest(NodeId from, HostMessage.Guarded guarded) {
     handle(from, guarded.request(), guarded);
   }
 
-  private void handle(NodeId from, HostWord.Request request, HostWord.@Nullable Guarded guarded) {
+  private void handle(
+      NodeId from, HostMessage.Request request, HostMessage.@Nullable Guarded guarded) {
     if (from.equals(host.node()) || host.nodes.hosts().contains(from)) {
-      CompletableFuture<HostWord> reply = start(request, guarded);
+      CompletableFuture<HostMessage> reply = start(request, guarded);
       if (reply != null) {
         var unused = reply.thenAccept(message -> line.tell(from, message));
       }
@@ -58,8 +62,8 @@ final class ReplicaRequestHandler {
   }
 
   /** Returns the reply, or null while the group is busy. The sender then retries. */
-  private synchronized @Nullable CompletableFuture<HostWord> start(
-      HostWord.Request request, HostWord.@Nullable Guarded guarded) {
+  private synchronized @Nullable CompletableFuture<HostMessage> start(
+      HostMessage.Request request, HostMessage.@Nullable Guarded guarded) {
     GroupId group = request.group();
     HostDirectory directory = directoryFor(group);
     if (directory == null) {
@@ -77,13 +81,13 @@ final class ReplicaRequestHandler {
       }
       if (!guard.hasValidNonce(guarded)) {
         return CompletableFuture.completedFuture(
-            new HostWord.Challenge(request.errand(), guard.issueNonce(), current));
+            new HostMessage.Challenge(request.errand(), guard.issueNonce(), current));
       }
     }
     CompletableFuture<String> problem =
-        request instanceof HostWord.Destroy destroy
+        request instanceof HostMessage.Destroy destroy
             ? directory.destroy(group, destroy.founding(), current)
-            : directory.make(group, ((HostWord.Make) request).initial());
+            : directory.make(group, ((HostMessage.Make) request).initial());
     return problem.thenApply(text -> answer(request, text));
   }
 
@@ -98,8 +102,8 @@ final class ReplicaRequestHandler {
   }
 
   /** Explains why the request is stale, or returns null if it may proceed. */
-  private @Nullable String refusal(HostWord.Guarded guarded, @Nullable Incarnation current) {
-    boolean destroys = guarded.request() instanceof HostWord.Destroy;
+  private @Nullable String refusal(HostMessage.Guarded guarded, @Nullable Incarnation current) {
+    boolean destroys = guarded.request() instanceof HostMessage.Destroy;
     boolean exists = current != null;
     if (destroys != exists) {
       // The request creates and erases nothing. It may be a retry after a lost answer.
@@ -125,8 +129,8 @@ final class ReplicaRequestHandler {
     return null;
   }
 
-  private static HostWord answer(HostWord.Request request, String problem) {
-    return new HostWord.Answer(
+  private static HostMessage answer(HostMessage.Request request, String problem) {
+    return new HostMessage.Answer(
         request.errand(), problem.substring(0, Math.min(problem.length(), MAX_PROBLEM_LENGTH)));
   }
 }

@@ -4,8 +4,8 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateRecord;
-import io.bowline.raft.runtime.Applier;
-import io.bowline.raft.runtime.Foreign;
+import io.bowline.raft.runtime.apply.Applier;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -17,7 +17,7 @@ record StateMachineAdapter<C, R>(
     StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> replies) implements Applier {
   @Override
   public void apply(Commands cursor) throws Exception {
-    stateMachine.apply(new NodeBatch<>(cursor, commands));
+    stateMachine.apply(new DecodingCommittedBatch<>(cursor, commands));
   }
 
   @Override
@@ -101,7 +101,7 @@ record StateMachineAdapter<C, R>(
       requireBearable(e);
       return new Refusal.Invalid("the codec does not decode the command: " + e);
     } finally {
-      Foreign.clean(interrupted); // what the codec leaves on the caller's thread
+      UserCodeGuard.clean(interrupted); // what the codec leaves on the caller's thread
     }
   }
 
@@ -118,7 +118,7 @@ record StateMachineAdapter<C, R>(
   }
 
   private static void requireBearable(Throwable thrown) {
-    if (thrown instanceof Error error && Foreign.isFatal(error)) {
+    if (thrown instanceof Error error && UserCodeGuard.isFatal(error)) {
       throw error;
     }
   }

@@ -82,11 +82,11 @@ class ArchitectureTest {
   @ArchTest
   static final ArchRule theWorkBetweenHostsKnowsNoNode =
       mayUse(
-          RAFT + ".host",
+          RAFT + ".multigroup",
           RAFT + ".core",
           RAFT + ".logging",
           RAFT + ".model",
-          RAFT + ".runtime",
+          RAFT + ".runtime..",
           RAFT + ".transport");
 
   @ArchTest
@@ -104,16 +104,16 @@ class ArchitectureTest {
   /** The words of a handshake are the transport's. */
   @ArchTest
   static final ArchRule foundingUsesModelAndTransport =
-      mayUse(RAFT + ".founding", RAFT + ".model", RAFT + ".transport");
+      mayUse(RAFT + ".bootstrap", RAFT + ".model", RAFT + ".transport");
 
   /** What it needs from above it declares itself, and the public face adapts. */
   @ArchTest
   static final ArchRule runtimeUsesTheLayersBelow =
       mayUse(
-          RAFT + ".runtime",
+          RAFT + ".runtime..",
           RAFT + ".core",
           RAFT + ".disk",
-          RAFT + ".founding",
+          RAFT + ".bootstrap",
           RAFT + ".logging",
           RAFT + ".model",
           RAFT + ".storage",
@@ -121,12 +121,31 @@ class ArchitectureTest {
           RAFT + ".threads",
           RAFT + ".transport");
 
+  /** Each runtime package may use only those before it. The parent package wires them together. */
+  @ArchTest
+  static void runtimePackagesDependInOneDirection(JavaClasses classes) {
+    String[] order = {
+      ".exec", ".observe", ".request", ".session", ".log", ".apply", ".peer", ".handshake", ""
+    };
+    for (int lower = 0; lower < order.length; lower++) {
+      for (int higher = lower + 1; higher < order.length; higher++) {
+        noClasses()
+            .that()
+            .resideInAPackage(RAFT + ".runtime" + order[lower])
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage(RAFT + ".runtime" + order[higher])
+            .check(classes);
+      }
+    }
+  }
+
   /** Inputs in, effects out: nothing of the world, no clock, and no random number of its own. */
   @ArchTest
   static final ArchRule coreAndFoundingArePure =
       noClasses()
           .that()
-          .resideInAnyPackage(RAFT + ".core", RAFT + ".founding")
+          .resideInAnyPackage(RAFT + ".core", RAFT + ".bootstrap")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
@@ -181,7 +200,7 @@ class ArchitectureTest {
   static final ArchRule onlyTheGuardedLogLogs =
       noClasses()
           .that()
-          .doNotHaveSimpleName("GuardedLog")
+          .doNotHaveSimpleName("GuardedLogger")
           .should()
           .dependOnClassesThat()
           .haveFullyQualifiedName("org.slf4j.LoggerFactory");
@@ -202,7 +221,7 @@ class ArchitectureTest {
               @Override
               public boolean test(JavaClass used) {
                 return used.getPackageName().startsWith("io.bowline")
-                    && !Set.of(allowed).contains(used.getPackageName());
+                    && !JavaClass.Predicates.resideInAnyPackage(allowed).test(used);
               }
             });
   }
@@ -216,7 +235,7 @@ class ArchitectureTest {
         .contains(
             RAFT + ".model",
             RAFT + ".core",
-            RAFT + ".founding",
+            RAFT + ".bootstrap",
             RAFT + ".disk",
             RAFT + ".storage",
             RAFT + ".storage.directory",

@@ -12,7 +12,7 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.runtime.ReplyBuffer;
+import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.time.Duration;

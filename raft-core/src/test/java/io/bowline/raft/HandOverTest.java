@@ -12,7 +12,7 @@ import io.bowline.raft.model.Outcome.Committed;
 import io.bowline.raft.model.Outcome.NotCommitted;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.TransferOutcome;
-import io.bowline.raft.runtime.ReplyBuffer;
+import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.time.Duration;

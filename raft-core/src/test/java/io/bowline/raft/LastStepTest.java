@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.runtime.BentEnvironment;
-import io.bowline.raft.runtime.NodeEnvironment;
-import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.ForwardingEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +28,7 @@ class LastStepTest {
   private volatile boolean breaks;
 
   /** Holds the raft stage, so that all that waits is one turn, and breaks in the middle of it. */
-  private final class Breaking extends BentEnvironment {
+  private final class Breaking extends ForwardingEnvironment {
     Breaking(NodeEnvironment real) {
       super(real);
     }

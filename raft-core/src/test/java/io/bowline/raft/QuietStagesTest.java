@@ -6,9 +6,9 @@ import static io.bowline.raft.OneNodeGroups.served;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.runtime.BentEnvironment;
-import io.bowline.raft.runtime.NodeEnvironment;
-import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.ForwardingEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,7 +22,7 @@ class QuietStagesTest {
   @TempDir Path directory;
 
   /** Counts the turns of the raft stage, none of which is borrowed. */
-  private static final class Counting extends BentEnvironment {
+  private static final class Counting extends ForwardingEnvironment {
     final AtomicInteger turns = new AtomicInteger();
 
     Counting(NodeEnvironment real) {

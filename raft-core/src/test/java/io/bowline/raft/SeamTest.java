@@ -10,8 +10,8 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.runtime.BentEnvironment;
-import io.bowline.raft.runtime.NodeEnvironment;
+import io.bowline.raft.runtime.exec.ForwardingEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.StorageOptions;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -296,7 +296,7 @@ class SeamTest {
   }
 
   /** Only the group "harmed" has it: its node's stages, and its directory's disk. */
-  private final class BentWorld extends BentEnvironment {
+  private final class BentWorld extends ForwardingEnvironment {
     BentWorld(NodeEnvironment straight) {
       super(straight);
     }

@@ -1,7 +1,7 @@
 package io.bowline.raft.client;
 
-import io.bowline.raft.logging.GuardedLog;
-import io.bowline.raft.threads.StackRoom;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.threads.StackSpaceProbe;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -15,17 +15,17 @@ import org.jspecify.annotations.Nullable;
 final class ClientLoop {
   /** Something that happened, to be told to the conversations. */
   interface Event {
-    void happen(Conversations conversations);
+    void happen(DispatcherSelector conversations);
   }
 
-  private static final GuardedLog LOG = GuardedLog.of(ClientLoop.class);
+  private static final GuardedLogger LOG = GuardedLogger.of(ClientLoop.class);
 
   /** So many rounds a thread works for others before the rest goes to the executor. */
   private static final int ROUNDS_AT_A_TIME = 16;
 
   private final ClientEnvironment environment;
-  private final Conversations conversations;
-  private final Deliveries deliveries;
+  private final DispatcherSelector conversations;
+  private final CompletionDispatcher deliveries;
   private final ConcurrentLinkedQueue<Event> mailbox = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
 
@@ -44,13 +44,14 @@ final class ClientLoop {
       ClientTransport transport,
       ClientEnvironment environment,
       Executor callbacks,
-      Budget budget,
+      InFlightLimiter budget,
       ClientCounters counters,
       Runnable atEnd) {
     this.environment = environment;
     this.atEnd = atEnd;
-    this.deliveries = new Deliveries(callbacks, this::signal);
-    this.conversations = new Conversations(limits, transport, this, environment, budget, counters);
+    this.deliveries = new CompletionDispatcher(callbacks, this::signal);
+    this.conversations =
+        new DispatcherSelector(limits, transport, this, environment, budget, counters);
   }
 
   /** Throws if this thread runs a callback: what it would wait for is told behind it. */
@@ -64,7 +65,7 @@ final class ClientLoop {
   /** Before a caller's thread leaves something here: unless it is in a callback, it may work. */
   void requireStack() {
     if (!deliveries.collects()) {
-      StackRoom.require();
+      StackSpaceProbe.require();
     }
   }
 

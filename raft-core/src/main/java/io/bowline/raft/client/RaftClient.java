@@ -56,10 +56,10 @@ public final class RaftClient<C, R> implements AutoCloseable {
   private final Codec<R> replies;
   private final ClientLimits limits;
   private final ClientEnvironment environment;
-  private final Budget budget;
+  private final InFlightLimiter budget;
   private final ClientCounters counters = new ClientCounters();
   private final ClientLoop loop;
-  private final @Nullable ClientTraces traces;
+  private final @Nullable GuardedClientTracer traces;
 
   RaftClient(
       Codec<C> commands,
@@ -70,12 +70,12 @@ public final class RaftClient<C, R> implements AutoCloseable {
       @Nullable Executor callbacks,
       @Nullable Tracer tracer,
       Runnable atEnd) {
-    this.traces = tracer == null ? null : new ClientTraces(tracer, limits.group());
+    this.traces = tracer == null ? null : new GuardedClientTracer(tracer, limits.group());
     this.commands = commands;
     this.replies = replies;
     this.limits = limits;
     this.environment = environment;
-    this.budget = new Budget(limits.maxInFlight(), limits.maxInFlightBytes());
+    this.budget = new InFlightLimiter(limits.maxInFlight(), limits.maxInFlightBytes());
     Executor executor = callbacks == null ? environment.executor() : callbacks;
     this.loop = new ClientLoop(limits, transport, environment, executor, budget, counters, atEnd);
   }
@@ -109,7 +109,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
    * @throws CommandTooLargeException if it encodes to over {@code maxCommandBytes}
    */
   public CompletableFuture<Outcome<R>> submit(C command) {
-    return ask(Call.Kind.COMMAND, ReadMode.linearizable(), command, false);
+    return ask(PendingCall.Kind.COMMAND, ReadMode.linearizable(), command, false);
   }
 
   /**
@@ -123,7 +123,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
    */
   public Outcome<R> submitAndWait(C command) throws InterruptedException {
     refuseInCallback();
-    return await(ask(Call.Kind.COMMAND, ReadMode.linearizable(), command, true));
+    return await(ask(PendingCall.Kind.COMMAND, ReadMode.linearizable(), command, true));
   }
 
   /**
@@ -151,7 +151,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
    *     and with {@code Invalid} for a lease in a group without leases
    */
   public CompletableFuture<Outcome<R>> query(C query, ReadMode mode) {
-    return ask(Call.Kind.QUERY, Objects.requireNonNull(mode, "mode"), query, false);
+    return ask(PendingCall.Kind.QUERY, Objects.requireNonNull(mode, "mode"), query, false);
   }
 
   /**
@@ -178,7 +178,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
    */
   public Outcome<R> queryAndWait(C query, ReadMode mode) throws InterruptedException {
     refuseInCallback();
-    return await(ask(Call.Kind.QUERY, Objects.requireNonNull(mode, "mode"), query, true));
+    return await(ask(PendingCall.Kind.QUERY, Objects.requireNonNull(mode, "mode"), query, true));
   }
 
   /**
@@ -203,7 +203,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
   }
 
   private CompletableFuture<Outcome<R>> ask(
-      Call.Kind kind, ReadMode mode, C value, boolean waitedFor) {
+      PendingCall.Kind kind, ReadMode mode, C value, boolean waitedFor) {
     Codec<C> codec = commands;
     byte[] bytes;
     try {
@@ -225,7 +225,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
     long deadline = environment.nanoTime() + limits.timeoutNanos();
     Question<R> question =
         new Question<>(kind, mode, Payload.of(bytes), deadline, waitedFor, replies, loop);
-    if (traces != null && kind == Call.Kind.COMMAND) {
+    if (traces != null && kind == PendingCall.Kind.COMMAND) {
       question.trace = traces.submitted(question.future);
     }
     loop.post(question);
@@ -301,7 +301,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
   }
 
   /** A caller's question and the future that it waits with. */
-  private static final class Question<R> extends Call {
+  private static final class Question<R> extends PendingCall {
     final CompletableFuture<Outcome<R>> future;
     private final Codec<R> codec;
 

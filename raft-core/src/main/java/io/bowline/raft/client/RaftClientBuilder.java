@@ -255,7 +255,7 @@ public final class RaftClientBuilder<C, R> {
   public RaftClient<C, R> open() {
     check();
     ClientEnvironment given = environment;
-    ClientEnvironment world = given == null ? SharedThreads.take() : given;
+    ClientEnvironment world = given == null ? SharedClientThreads.take() : given;
     return new RaftClient<>(
         (Codec<C>) requireNonNull(commands),
         (Codec<R>) requireNonNull(replies),
@@ -264,7 +264,7 @@ public final class RaftClientBuilder<C, R> {
         world,
         callbacks,
         tracer,
-        given == null ? SharedThreads::giveBack : () -> {});
+        given == null ? SharedClientThreads::giveBack : () -> {});
   }
 
   private void check() {

@@ -24,19 +24,19 @@ final class SendQueue {
   private final ClientCounters counters;
 
   /** To be sent as they are: queries, the opening of a session, commands that have a number. */
-  private final ArrayDeque<Call> ready = new ArrayDeque<>();
+  private final ArrayDeque<PendingCall> ready = new ArrayDeque<>();
 
   /** Queries that any member serves: they need not wait until a node has shown that it leads. */
-  private final ArrayDeque<Call> anywhere = new ArrayDeque<>();
+  private final ArrayDeque<PendingCall> anywhere = new ArrayDeque<>();
 
   /** Commands that wait for a session, or for room in its window, to get their number. */
-  private final ArrayDeque<Call> fresh = new ArrayDeque<>();
+  private final ArrayDeque<PendingCall> fresh = new ArrayDeque<>();
 
   /** The batch that is being put together. */
-  private final List<Call> sending = new ArrayList<>();
+  private final List<PendingCall> sending = new ArrayList<>();
 
-  private final List<Call> toRepeat = new ArrayList<>();
-  private final List<Call> toRenumber = new ArrayList<>();
+  private final List<PendingCall> toRepeat = new ArrayList<>();
+  private final List<PendingCall> toRenumber = new ArrayList<>();
   private long now;
 
   SendQueue(ClientLimits limits, ClientCounters counters) {
@@ -48,15 +48,15 @@ final class SendQueue {
     now = nowNanos;
   }
 
-  void add(Call call) {
-    (call.kind == Call.Kind.COMMAND ? fresh : readyFor(call)).add(call);
+  void add(PendingCall call) {
+    (call.kind == PendingCall.Kind.COMMAND ? fresh : readyFor(call)).add(call);
   }
 
-  private ArrayDeque<Call> readyFor(Call call) {
+  private ArrayDeque<PendingCall> readyFor(PendingCall call) {
     return call.needsLeader() ? ready : anywhere;
   }
 
-  void addFirst(Call call) {
+  void addFirst(PendingCall call) {
     ready.addFirst(call);
   }
 
@@ -80,27 +80,27 @@ final class SendQueue {
     trim(anywhere);
   }
 
-  private static void trim(ArrayDeque<Call> queue) {
-    for (Call head = queue.peek(); head != null && head.ended(); head = queue.peek()) {
+  private static void trim(ArrayDeque<PendingCall> queue) {
+    for (PendingCall head = queue.peek(); head != null && head.ended(); head = queue.peek()) {
       queue.poll();
     }
   }
 
   /** Sends what the link takes; over one whose node may not lead, one request to find out. */
-  void sendOver(Link link, @Nullable Session numbering) {
+  void sendOver(NodeConnection link, @Nullable ClientSession numbering) {
     while (link.writable && gather(link, numbering)) {
       sendBatch(link);
     }
   }
 
   /** Sends one call ahead of all others. */
-  void sendNow(Link link, Call call) {
+  void sendNow(NodeConnection link, PendingCall call) {
     sending.add(call);
     sendBatch(link);
   }
 
   /** Asks which founding the group is of there; alone, and again only on the same link. */
-  void greet(Link link, Call greeting, @Nullable FoundingId pinned) {
+  void greet(NodeConnection link, PendingCall greeting, @Nullable FoundingId pinned) {
     link.asks(now);
     greeting.link = link;
     greeting.linkId = link.inFlight.add(greeting);
@@ -117,14 +117,14 @@ final class SendQueue {
   }
 
   /** Takes the next batch off the queues; false if there is none. */
-  private boolean gather(Link link, @Nullable Session numbering) {
+  private boolean gather(NodeConnection link, @Nullable ClientSession numbering) {
     int most = MAX_BATCH_REQUESTS;
     if (link.probing) {
       most = link.inFlight.get(link.leaderRequest) == null ? 1 : 0;
     }
     int bytes = 0;
     while (sending.size() < most && bytes < MAX_BATCH_BYTES) {
-      Call call = ready.poll();
+      PendingCall call = ready.poll();
       if (call == null && numbering != null && numbering.hasRoom()) {
         call = fresh.poll();
         if (call != null && !call.ended()) {
@@ -134,14 +134,14 @@ final class SendQueue {
       if (call == null) {
         break;
       }
-      boolean renumbered = call.kind == Call.Kind.COMMAND && call.session == null;
+      boolean renumbered = call.kind == PendingCall.Kind.COMMAND && call.session == null;
       if (!call.ended() && !renumbered) { // it stands among the fresh ones, too
         sending.add(call);
         bytes += call.payload.length();
       }
     }
     while (!anywhere.isEmpty() && sending.size() < MAX_BATCH_REQUESTS && bytes < MAX_BATCH_BYTES) {
-      Call call = anywhere.remove();
+      PendingCall call = anywhere.remove();
       if (!call.ended()) {
         sending.add(call);
         bytes += call.payload.length();
@@ -150,11 +150,11 @@ final class SendQueue {
     return !sending.isEmpty();
   }
 
-  private void sendBatch(Link link) {
+  private void sendBatch(NodeConnection link) {
     link.asks(now);
     List<ClientRequest> batch = new ArrayList<>(sending.size());
     int repeated = 0;
-    for (Call call : sending) {
+    for (PendingCall call : sending) {
       call.link = link;
       call.linkId = link.inFlight.add(call);
       call.sentNanos = now;
@@ -165,7 +165,7 @@ final class SendQueue {
       repeated += call.attempts > 0 ? 1 : 0;
     }
     if (link.send(batch)) {
-      for (Call call : sending) {
+      for (PendingCall call : sending) {
         call.attempts++;
         call.uncertain++;
       }
@@ -173,7 +173,7 @@ final class SendQueue {
       counters.retries.addAndGet(repeated);
     } else {
       link.writable = false;
-      for (Call call : sending) {
+      for (PendingCall call : sending) {
         link.inFlight.remove(call.linkId);
         call.link = null;
       }
@@ -183,18 +183,18 @@ final class SendQueue {
     sending.clear();
   }
 
-  private ClientRequest request(Call call) {
+  private ClientRequest request(PendingCall call) {
     long left = call.isOwn() ? limits.timeoutNanos() : call.deadlineNanos - now;
     GroupId group = limits.group();
-    Session of = call.session;
+    ClientSession of = call.session;
     if (of == null) {
-      return call.kind == Call.Kind.QUERY
+      return call.kind == PendingCall.Kind.QUERY
           ? new ClientRequest.Query(
               call.linkId, group, waitNanos(call, left), call.payload, call.mode)
           : new ClientRequest.OpenSession(
               call.linkId, group, left, Objects.requireNonNull(call.opens));
     }
-    return call.kind == Call.Kind.COMMAND
+    return call.kind == PendingCall.Kind.COMMAND
         ? new ClientRequest.Command(
             call.linkId, group, left, of.header(call), call.payload, call.trace)
         : new ClientRequest.CloseSession(call.linkId, group, left, of.closingHeader());
@@ -204,7 +204,7 @@ final class SendQueue {
    * For how long a node may keep a query. One that waits for an index says how far it is when that
    * time is over: before it is taken for silent, and while another can still be asked.
    */
-  private long waitNanos(Call query, long leftNanos) {
+  private long waitNanos(PendingCall query, long leftNanos) {
     if (!(query.mode instanceof ReadMode.AtLeast)) {
       return leftNanos;
     }
@@ -212,10 +212,10 @@ final class SendQueue {
   }
 
   /** Everything that this link has not answered is to be sent again, elsewhere. */
-  void repeatAll(Link link) {
-    CallWindow inFlight = link.inFlight;
+  void repeatAll(NodeConnection link) {
+    CallRingBuffer inFlight = link.inFlight;
     for (long id = inFlight.lowest(); id < inFlight.next(); id++) {
-      Call call = inFlight.get(id);
+      PendingCall call = inFlight.get(id);
       if (call != null) {
         repeat(call, link, id);
       }
@@ -224,9 +224,9 @@ final class SendQueue {
   }
 
   /** What a link that answers otherwise has not answered for too long is asked again there. */
-  void repeatOverdue(Link link) {
-    CallWindow inFlight = link.inFlight;
-    for (Call oldest = inFlight.get(inFlight.lowest());
+  void repeatOverdue(NodeConnection link) {
+    CallRingBuffer inFlight = link.inFlight;
+    for (PendingCall oldest = inFlight.get(inFlight.lowest());
         oldest != null
             && (oldest.ended() || oldest.repeatAtNanos(limits.attemptTimeoutNanos()) - now <= 0);
         oldest = inFlight.get(inFlight.lowest())) {
@@ -239,8 +239,8 @@ final class SendQueue {
   }
 
   /** Only if this was the latest attempt: otherwise it is under way, or waits, already. */
-  void repeat(Call call, Link link, long id) {
-    if (call.kind == Call.Kind.GREET) {
+  void repeat(PendingCall call, NodeConnection link, long id) {
+    if (call.kind == PendingCall.Kind.GREET) {
       link.greeting = null;
     } else if (!call.ended() && call.link == link && call.linkId == id) {
       call.link = null;
@@ -249,7 +249,7 @@ final class SendQueue {
   }
 
   /** It has no effect under its number and never will: it gets another, of another session. */
-  void renumber(Call call) {
+  void renumber(PendingCall call) {
     call.session = null;
     call.sequence = 0;
     call.link = null;
@@ -263,8 +263,8 @@ final class SendQueue {
    */
   void repeatFirst() {
     for (int i = toRepeat.size() - 1; i >= 0; i--) {
-      Call call = toRepeat.get(i);
-      if (call.kind == Call.Kind.OPEN_SESSION) {
+      PendingCall call = toRepeat.get(i);
+      if (call.kind == PendingCall.Kind.OPEN_SESSION) {
         ready.addLast(call);
       } else {
         readyFor(call).addFirst(call);

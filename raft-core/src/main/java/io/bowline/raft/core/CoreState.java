@@ -31,12 +31,12 @@ final class CoreState {
   final CoreConfig config;
   final LogMetadata log;
   final MembershipLog members;
-  final OwnDisk disk;
-  final PeerStreams streams = new PeerStreams();
-  final ReplicationNumbers replications = new ReplicationNumbers();
-  final Promise promise = new Promise(this);
-  final HandOver handOver = new HandOver(this);
-  final Backoff backoff = new Backoff(this);
+  final LocalWriteState disk;
+  final PeerConnectionTracker streams = new PeerConnectionTracker();
+  final ReplicationIdGenerator replications = new ReplicationIdGenerator();
+  final LeaseGrant promise = new LeaseGrant(this);
+  final LeadershipTransfer handOver = new LeadershipTransfer(this);
+  final ElectionBackoff backoff = new ElectionBackoff(this);
   private final Peer self;
   private final RandomGenerator random;
 
@@ -65,7 +65,7 @@ final class CoreState {
     this.self = new Peer(config.self(), config.incarnation());
     this.log = new LogMetadata(log);
     this.members = new MembershipLog(self, founding, MembershipLog.known(snapshot, log));
-    this.disk = new OwnDisk(config.electionTimeoutNanos(), this.log.lastIndex());
+    this.disk = new LocalWriteState(config.electionTimeoutNanos(), this.log.lastIndex());
     this.random = random;
     this.snapshotTime = snapshot == null ? 0 : snapshot.replicatedTime();
     this.commitIndex = log.before().index(); // what a snapshot stands for is committed

@@ -94,7 +94,7 @@ public sealed interface Effect {
   record CatchingUp(long ticket, CatchUp progress) implements Effect {}
 
   /** Dial these beside the members, in place of those before; {@link Input.Met} is the answer. */
-  record LookFor(List<Sought> nodes) implements Effect {}
+  record LookFor(List<ProspectiveMember> nodes) implements Effect {}
 
   /** That membership is the newest one that is known to be committed. */
   record MembershipCommitted(long index, Membership membership) implements Effect {}

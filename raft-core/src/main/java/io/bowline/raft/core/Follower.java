@@ -276,7 +276,7 @@ final class Follower implements Role {
   // ---- the group rests
 
   void rest(Message.Rest offer, Peer sender) {
-    rests = Rest.agrees(state, offer, sender);
+    rests = Quiescence.agrees(state, offer, sender);
   }
 
   @Override

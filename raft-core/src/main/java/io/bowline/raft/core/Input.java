@@ -57,7 +57,7 @@ public sealed interface Input {
   record CancelChange() implements Input {}
 
   /** That directory answers where the id is dialled, this node's own too; null: none does. */
-  record Met(NodeId id, @Nullable Directory directory) implements Input {}
+  record Met(NodeId id, @Nullable ReplicaInfo directory) implements Input {}
 
   /** A member has proof that this directory was removed (identity 17). */
   record Removed() implements Input {}

@@ -17,15 +17,15 @@ final class Leader implements Role {
   /** Send times are kept for so many rounds; an answer that is older tells nothing. */
   private static final int ROUNDS_KEPT = 256;
 
-  final Transfers transfers;
-  final Watches watches;
+  final LeadershipTransferDriver transfers;
+  final AppliedIndexWatches watches;
 
   private final CoreState state;
   private final Replicator replicator;
   private final ReadQueue reads;
-  private final Lease lease;
-  private final Rest rest;
-  private final MembershipChanges changes;
+  private final LeaderLease lease;
+  private final Quiescence rest;
+  private final MembershipChangeDriver changes;
 
   private final long electedAt;
   private final long timeAtElection;
@@ -39,21 +39,21 @@ final class Leader implements Role {
   private long timePassedAt;
 
   /** What is proposed and not committed. */
-  private final Backlog uncommitted = new Backlog();
+  private final UnackedBatches uncommitted = new UnackedBatches();
 
   Leader(CoreState state) {
     this.state = state;
     this.replicator = new Replicator(state);
     this.reads = new ReadQueue(state);
-    this.lease = new Lease(state);
-    this.rest = new Rest(state, replicator);
-    this.transfers = new Transfers(state, replicator, lease);
-    this.watches = new Watches(state, replicator);
+    this.lease = new LeaderLease(state);
+    this.rest = new Quiescence(state, replicator);
+    this.transfers = new LeadershipTransferDriver(state, replicator, lease);
+    this.watches = new AppliedIndexWatches(state, replicator);
     this.electedAt = state.now();
     this.timePassedAt = state.now();
     this.timeAtElection = state.replicatedTime();
     this.firstOwnIndex = state.log.lastIndex() + 1;
-    this.changes = new MembershipChanges(state, replicator, firstOwnIndex);
+    this.changes = new MembershipChangeDriver(state, replicator, firstOwnIndex);
   }
 
   /** A no-op lets older entries commit (§8). */
@@ -145,7 +145,7 @@ final class Leader implements Role {
 
   @Override
   public Role receive(Message message, Peer sender) {
-    Progress peer = replicator.peer(sender);
+    FollowerProgress peer = replicator.peer(sender);
     if (peer == null) { // only what the membership names moves anything (identity 13)
       return this;
     }
@@ -182,7 +182,7 @@ final class Leader implements Role {
 
   @Override
   public void sent(Input.Sent sent) {
-    Progress peer = replicator.peer(sent.to());
+    FollowerProgress peer = replicator.peer(sent.to());
     if (peer != null && peer.replication() == sent.replication()) {
       replicator.sent(peer, sent);
     }
@@ -190,7 +190,7 @@ final class Leader implements Role {
 
   @Override
   public void partSent(Input.PartSent part) {
-    Progress peer = replicator.peer(part.to());
+    FollowerProgress peer = replicator.peer(part.to());
     if (peer != null && peer.replication() == part.replication()) {
       replicator.partSent(peer, part.sent());
     }
@@ -198,7 +198,7 @@ final class Leader implements Role {
 
   @Override
   public void sendFailed(Input.SendFailed failed) {
-    Progress peer = replicator.peer(failed.to());
+    FollowerProgress peer = replicator.peer(failed.to());
     if (peer != null && peer.replication() == failed.replication()) {
       peer.failed(state.now() + state.config.heartbeatNanos());
     }
@@ -206,7 +206,7 @@ final class Leader implements Role {
 
   @Override
   public void connected(Peer connected) {
-    Progress peer = replicator.peer(connected);
+    FollowerProgress peer = replicator.peer(connected);
     if (peer != null) {
       peer.open(state.replications.next(), state.log.lastIndex() + 1, state.now());
       replicator.sendTo(peer);
@@ -247,7 +247,7 @@ final class Leader implements Role {
     reads.confirmed(replicator.agreedRound()); // at once if there is no other voter
   }
 
-  private void beatAnswered(Progress peer, Message.HeartbeatReply reply) {
+  private void beatAnswered(FollowerProgress peer, Message.HeartbeatReply reply) {
     if (reply.round() <= round && reply.round() > Math.max(0, round - ROUNDS_KEPT)) {
       long sentAt = roundSentAt[(int) (reply.round() % ROUNDS_KEPT)];
       peer.answeredRound(reply.round(), reply.replication(), sentAt, state.now());

@@ -13,7 +13,7 @@ import java.util.List;
  */
 final class LogMetadata {
   private TermRuns terms;
-  private TimeRuns times = new TimeRuns();
+  private EntryTimestamps times = new EntryTimestamps();
   private long lastTime;
 
   LogMetadata(LogShape shape) {
@@ -91,7 +91,7 @@ final class LogMetadata {
   /** Drops everything: the log begins anew behind that entry, which has that time. */
   void beginBehind(EntryId last, long time) {
     terms = new TermRuns(last);
-    times = new TimeRuns();
+    times = new EntryTimestamps();
     times.append(last.index(), time, last.index());
     lastTime = time;
   }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 public final class RaftCore {
   private final CoreState state;
   private final MessageGuard guard;
-  private final Requests requests;
-  private final Questions questions;
+  private final LeaderRequestRouter requests;
+  private final ReadIndexRequests questions;
   private Role role;
   private boolean started;
 
@@ -50,8 +50,8 @@ public final class RaftCore {
       RandomGenerator random) {
     this.state = new CoreState(config, ballot, log, founding, snapshot, random);
     this.guard = new MessageGuard(state);
-    this.requests = new Requests(state);
-    this.questions = new Questions(state);
+    this.requests = new LeaderRequestRouter(state);
+    this.questions = new ReadIndexRequests(state);
     this.role = new Follower(state, null);
   }
 
@@ -67,8 +67,8 @@ public final class RaftCore {
       state.promise.afterStart();
       role = new Follower(state, null); // its patience begins now
     }
-    if (state.config.mayRest() && Rest.isEndedBy(input)) {
-      role.stir(Rest.isCall(input));
+    if (state.config.mayRest() && Quiescence.isEndedBy(input)) {
+      role.stir(Quiescence.isCall(input));
     }
     if (input instanceof Input.Receive in) {
       if (!state.disk.hasFailed()) {

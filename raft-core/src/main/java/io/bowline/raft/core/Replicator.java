@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A leader's peers: sends entries and snapshots to each, takes their answers, and computes how far
- * a majority agrees. {@link Progress} holds the state of one peer. Entries are sent by range and
- * never held here, so a slow peer costs no memory; the runtime may have to read them from a file.
+ * a majority agrees. {@link FollowerProgress} holds the state of one peer. Entries are sent by
+ * range and never held here, so a slow peer costs no memory; the runtime may have to read them from
+ * a file.
  */
 final class Replicator {
   /** A first window that does not move for so many heartbeats, which its peer answers, is lost. */
@@ -27,7 +28,7 @@ final class Replicator {
   private final CoreState state;
 
   /** By the position in the membership in force; null where this node itself stands. */
-  private @Nullable Progress[] slots = new Progress[0];
+  private @Nullable FollowerProgress[] slots = new FollowerProgress[0];
 
   private long[] values = new long[0];
   private int ownSlot;
@@ -43,14 +44,14 @@ final class Replicator {
     List<Member> members = state.members.effective().members();
     int replication = state.replications.next();
     ownSlot = state.members.slot(state.selfPeer());
-    @Nullable Progress[] next = new Progress[members.size()];
+    @Nullable FollowerProgress[] next = new FollowerProgress[members.size()];
     for (int i = 0; i < next.length; i++) {
       Peer peer = members.get(i).peer();
       if (peer != null && i != ownSlot) {
-        Progress known = peer(peer);
+        FollowerProgress known = peer(peer);
         next[i] =
             known == null
-                ? new Progress(peer, replication, state.log.lastIndex() + 1, state.now())
+                ? new FollowerProgress(peer, replication, state.log.lastIndex() + 1, state.now())
                 : known;
       }
     }
@@ -59,8 +60,8 @@ final class Replicator {
   }
 
   /** What is known of that directory; null if the membership does not name it. */
-  @Nullable Progress peer(Peer directory) {
-    for (Progress peer : slots) {
+  @Nullable FollowerProgress peer(Peer directory) {
+    for (FollowerProgress peer : slots) {
       if (peer != null && peer.peer().equals(directory)) {
         return peer;
       }
@@ -69,7 +70,7 @@ final class Replicator {
   }
 
   /** By the position in the membership in force now; null where this node itself stands. */
-  List<@Nullable Progress> bySlot() {
+  List<@Nullable FollowerProgress> bySlot() {
     return Arrays.asList(slots);
   }
 
@@ -81,7 +82,7 @@ final class Replicator {
    */
   void resetSilent() {
     long patience = SILENCE_IN_ELECTION_TIMEOUTS * state.config.electionTimeoutNanos();
-    for (Progress peer : slots) {
+    for (FollowerProgress peer : slots) {
       if (peer != null
           && state.streams.isConnected(peer.peer())
           && state.now() - peer.answeredOrOpenedAt() >= patience) {
@@ -98,7 +99,7 @@ final class Replicator {
    * promise is asked of who has the membership in force: a start would keep less by an older one.
    */
   void beat(long round, long leaseNanos) {
-    for (Progress peer : slots) {
+    for (FollowerProgress peer : slots) {
       if (peer != null) {
         long commit = Math.min(state.commitIndex(), peer.matchIndex());
         long asked = peer.matchIndex() >= state.members.effectiveIndex() ? leaseNanos : 0;
@@ -111,14 +112,14 @@ final class Replicator {
   }
 
   void sendToAll() {
-    for (Progress peer : slots) {
+    for (FollowerProgress peer : slots) {
       if (peer != null) {
         sendTo(peer);
       }
     }
   }
 
-  void sendTo(Progress peer) {
+  void sendTo(FollowerProgress peer) {
     if (peer.nextIndex() <= state.log.terms().before().index()) {
       peer.lacksEntries();
     }
@@ -131,8 +132,8 @@ final class Replicator {
   }
 
   /** §7. A snapshot that the peer can go on from: with the log as it is here, or as it is there. */
-  private void sendPart(Progress peer) {
-    SnapshotSending part = peer.snapshot();
+  private void sendPart(FollowerProgress peer) {
+    SnapshotSendState part = peer.snapshot();
     if (part.maySend(state.now())) {
       part.ask();
       long behind = state.log.terms().before().index();
@@ -147,10 +148,11 @@ final class Replicator {
     }
   }
 
-  private void sendEntries(Progress peer) {
+  private void sendEntries(FollowerProgress peer) {
     long first = peer.nextIndex();
     EntryId prev = state.log.idAt(first - 1);
-    if (peer.state() == Progress.State.PROBE_WITHOUT_ENTRIES || first > state.log.lastIndex()) {
+    if (peer.state() == FollowerProgress.State.PROBE_WITHOUT_ENTRIES
+        || first > state.log.lastIndex()) {
       peer.sentProbe(state.now());
       sendEmpty(peer, prev);
     } else {
@@ -167,7 +169,7 @@ final class Replicator {
     }
   }
 
-  private void sendEmpty(Progress peer, EntryId prev) {
+  private void sendEmpty(FollowerProgress peer, EntryId prev) {
     Message probe =
         new Message.AppendEntries(
             state.self(),
@@ -179,7 +181,7 @@ final class Replicator {
     state.sendWhenBallotDurable(peer.peer(), probe);
   }
 
-  void sent(Progress peer, Input.Sent sent) {
+  void sent(FollowerProgress peer, Input.Sent sent) {
     long last = state.log.lastIndex();
     Invariant.SENT_WITHIN_LOG.require(sent.lastIndex() <= last, sent.lastIndex(), last);
     peer.sent(sent.lastIndex(), sent.bytes(), state.now());
@@ -188,7 +190,7 @@ final class Replicator {
 
   // ---- in
 
-  void partSent(Progress peer, @Nullable SnapshotId sent) {
+  void partSent(FollowerProgress peer, @Nullable SnapshotId sent) {
     if (sent != null) {
       peer.snapshot().sent(sent, state.now());
     } else {
@@ -196,18 +198,18 @@ final class Replicator {
     }
   }
 
-  void stored(Progress peer, Message.SnapshotReply reply) {
+  void stored(FollowerProgress peer, Message.SnapshotReply reply) {
     if (reply.replication() == peer.replication()) {
       peer.snapshot().has(reply.id(), reply.offset());
     }
   }
 
   /** durability P6: whatever it matches. */
-  void lostState(Progress peer, Message.StateLostReply reply) {
+  void lostState(FollowerProgress peer, Message.StateLostReply reply) {
     peer.snapshot().wanted(reply.atLeast(), state.now() + state.config.electionTimeoutNanos());
   }
 
-  void answered(Progress peer, Message.AppendReply reply) {
+  void answered(FollowerProgress peer, Message.AppendReply reply) {
     if (reply.replication() != peer.replication() || reply.matchIndex() > state.log.lastIndex()) {
       return;
     }
@@ -226,20 +228,21 @@ final class Replicator {
   }
 
   /** §5.3: the follower's runs, newest first, tell where the logs part, often in one step. */
-  private void probeBelow(Progress peer, List<TermRun> runs) {
+  private void probeBelow(FollowerProgress peer, List<TermRun> runs) {
     long common = state.log.terms().lastCommon(runs);
     if (common > 0 || runs.isEmpty()) {
-      peer.probeFrom(common + 1, Progress.State.PROBE);
+      peer.probeFrom(common + 1, FollowerProgress.State.PROBE);
       return;
     }
     TermRun oldest = runs.get(runs.size() - 1);
     long below = state.log.terms().lastWithTermAtMost(oldest.term(), oldest.first() - 1);
     peer.probeFrom(
-        below + 1, below > 0 ? Progress.State.PROBE_WITHOUT_ENTRIES : Progress.State.PROBE);
+        below + 1,
+        below > 0 ? FollowerProgress.State.PROBE_WITHOUT_ENTRIES : FollowerProgress.State.PROBE);
   }
 
   /** It is alive: what waits or was lost on the way goes out again. */
-  void alive(Progress peer) {
+  void alive(FollowerProgress peer) {
     long patience = PATIENCE_IN_HEARTBEATS * state.config.heartbeatNanos();
     if (peer.isStalled(state.now(), patience)) {
       stalled(peer);
@@ -253,9 +256,10 @@ final class Replicator {
    * protocol 7: a peer that is only slow has the window on its way, and would be slower still if it
    * got all of that again. It refuses what follows the window if some of it was lost.
    */
-  private void stalled(Progress peer) {
+  private void stalled(FollowerProgress peer) {
     long last = peer.nextIndex() - 1;
-    if (peer.state() == Progress.State.REPLICATE && last >= state.log.terms().before().index()) {
+    if (peer.state() == FollowerProgress.State.REPLICATE
+        && last >= state.log.terms().before().index()) {
       peer.windowDoubted(state.now());
       sendEmpty(peer, state.log.idAt(last));
     } else {
@@ -267,7 +271,7 @@ final class Replicator {
 
   /** Whether it has answered in the last election timeout, or is this node. */
   boolean isAlive(Peer directory) {
-    Progress peer = peer(directory);
+    FollowerProgress peer = peer(directory);
     return peer == null
         ? directory.equals(state.selfPeer())
         : peer.isAlive(state.now(), state.config.electionTimeoutNanos());
@@ -275,7 +279,7 @@ final class Replicator {
 
   /** thesis §4.2.1: it would not hold up a majority that needs it. */
   boolean isCaughtUp(Peer directory) {
-    Progress peer = peer(directory);
+    FollowerProgress peer = peer(directory);
     return peer != null
         && isAlive(directory)
         && peer.isCaughtUp(state.log.lastIndex(), state.now(), state.config.electionTimeoutNanos());
@@ -284,10 +288,10 @@ final class Replicator {
   /** The voter that has most of the log, of those the most preferred; null if there is none. */
   @Nullable Peer successor() {
     List<Member> members = state.members.effective().members();
-    Progress best = null;
+    FollowerProgress best = null;
     int preference = 0;
     for (int i = 0; i < slots.length; i++) {
-      Progress peer = slots[i];
+      FollowerProgress peer = slots[i];
       int priority = members.get(i).priority();
       if (peer != null
           && members.get(i).role().votes()
@@ -304,11 +308,11 @@ final class Replicator {
   // ---- what a quorum has reached; this node counts itself by what is durable and whole
 
   long agreedIndex() {
-    return agreed(Progress::matchIndex, state.disk.durableIndex(), 0);
+    return agreed(FollowerProgress::matchIndex, state.disk.durableIndex(), 0);
   }
 
   long agreedRound() {
-    return agreed(Progress::round, Long.MAX_VALUE, 0);
+    return agreed(FollowerProgress::round, Long.MAX_VALUE, 0);
   }
 
   /**
@@ -316,23 +320,23 @@ final class Replicator {
    * MIN_VALUE if no quorum counts.
    */
   long quorumContact() {
-    return agreed(Progress::contact, Long.MAX_VALUE, Long.MIN_VALUE);
+    return agreed(FollowerProgress::contact, Long.MAX_VALUE, Long.MIN_VALUE);
   }
 
   private interface Reached {
-    long by(Progress peer);
+    long by(FollowerProgress peer);
   }
 
   private long agreed(Reached reached, long own, long ifNotCounted) {
     for (int i = 0; i < slots.length; i++) {
-      Progress peer = slots[i];
+      FollowerProgress peer = slots[i];
       values[i] = peer != null ? reached.by(peer) : i == ownSlot ? own : ifNotCounted;
     }
     return Quorum.agreedIndex(state.members.effective(), values);
   }
 
   private @Nullable Incarnation stranger(Peer peer) {
-    Directory there = state.streams.met(peer.id());
+    ReplicaInfo there = state.streams.met(peer.id());
     return there == null || there.incarnation().equals(peer.incarnation())
         ? null
         : there.incarnation();
@@ -340,7 +344,7 @@ final class Replicator {
 
   List<CoreStatus.Replication> status() {
     List<CoreStatus.Replication> peers = new ArrayList<>();
-    for (Progress peer : slots) {
+    for (FollowerProgress peer : slots) {
       if (peer != null) {
         peers.add(
             new CoreStatus.Replication(

@@ -91,7 +91,7 @@ public final class FileDisk implements Disk {
 
   @Override
   public void scan(List<Path> files, ScanVisitor visitor) throws IOException {
-    try (ReadAhead scan = new ReadAhead(files, mayPassCache)) {
+    try (ReadAheadScanner scan = new ReadAheadScanner(files, mayPassCache)) {
       for (Path file : files) {
         visitor.visit(file, scan.next());
       }
@@ -105,7 +105,7 @@ public final class FileDisk implements Disk {
   }
 
   private DiskFile opened(Path file, OpenOption... options) throws IOException {
-    return new OpenFile(file, channel(file, options), mayPassCache);
+    return new LocalDiskFile(file, channel(file, options), mayPassCache);
   }
 
   /** Follows no link, and makes what only its owner may read: the log is everybody's data. */
@@ -146,12 +146,12 @@ public final class FileDisk implements Disk {
     if (System.getProperty("os.name", "").startsWith("Windows")) {
       return; // a directory cannot be opened there; NTFS journals its names by itself
     }
-    boolean interrupted = InterruptFlag.takeAway();
+    boolean interrupted = InterruptGuard.takeAway();
     try (FileChannel channel =
         OpenRetry.open(() -> FileChannel.open(directory, StandardOpenOption.READ))) {
       channel.force(true);
     } finally {
-      InterruptFlag.giveBack(interrupted);
+      InterruptGuard.giveBack(interrupted);
     }
   }
 

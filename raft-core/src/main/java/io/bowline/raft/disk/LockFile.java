@@ -74,12 +74,12 @@ final class LockFile implements Closeable {
       throw heldBy(file, other);
     }
     LockFile lock = null;
-    boolean interrupted = InterruptFlag.takeAway();
+    boolean interrupted = InterruptGuard.takeAway();
     try {
       lock = lock(file, description, process.pid());
       return lock;
     } finally {
-      InterruptFlag.giveBack(interrupted);
+      InterruptGuard.giveBack(interrupted);
       if (lock == null) {
         HELD.remove(file);
       }
@@ -182,12 +182,12 @@ final class LockFile implements Closeable {
     if (!channel.isOpen()) {
       return;
     }
-    boolean interrupted = InterruptFlag.takeAway();
+    boolean interrupted = InterruptGuard.takeAway();
     try (channel) {
       channel.truncate(recordOffset);
     } finally {
       HELD.remove(file);
-      InterruptFlag.giveBack(interrupted);
+      InterruptGuard.giveBack(interrupted);
     }
   }
 }

@@ -4,7 +4,7 @@ package io.bowline.raft.model;
 public record ClusterId(String value) implements Comparable<ClusterId> {
   /** Refuses a name that is not 1 to 63 of {@code [A-Za-z0-9._-]}. */
   public ClusterId {
-    Ids.require("cluster id", value);
+    IdValidator.require("cluster id", value);
   }
 
   /** The id of that name. */

@@ -13,20 +13,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EntryBatch {
   /** No entries. */
-  public static final EntryBatch EMPTY = new EntryBatch(new FrameRun[0]);
+  public static final EntryBatch EMPTY = new EntryBatch(new ArrayEntryBatch[0]);
 
   /** A membership, and the entry that holds it. */
   public record MembershipAt(EntryId id, Membership membership) {}
 
-  private final FrameRun[] slices;
+  private final ArrayEntryBatch[] slices;
   private final int count;
   private final long byteLength;
 
-  private EntryBatch(FrameRun[] slices) {
+  private EntryBatch(ArrayEntryBatch[] slices) {
     this.slices = slices;
     int entries = 0;
     long bytes = 0;
-    for (FrameRun slice : slices) {
+    for (ArrayEntryBatch slice : slices) {
       entries += slice.count();
       bytes += slice.end() - slice.start();
     }
@@ -44,7 +44,7 @@ public final class EntryBatch {
     if (from == to) {
       return EMPTY;
     }
-    return new EntryBatch(new FrameRun[] {FrameRun.decode(bytes, from, to)});
+    return new EntryBatch(new ArrayEntryBatch[] {ArrayEntryBatch.decode(bytes, from, to)});
   }
 
   /** Joins batches whose indexes follow one another. */
@@ -52,9 +52,9 @@ public final class EntryBatch {
     if (batches.size() == 1) {
       return batches.get(0);
     }
-    List<FrameRun> all = new ArrayList<>();
+    List<ArrayEntryBatch> all = new ArrayList<>();
     for (EntryBatch batch : batches) {
-      for (FrameRun slice : batch.slices) {
+      for (ArrayEntryBatch slice : batch.slices) {
         long expected = all.isEmpty() ? slice.firstIndex : all.get(all.size() - 1).endIndex();
         if (slice.firstIndex != expected) {
           throw new IllegalArgumentException(
@@ -63,7 +63,7 @@ public final class EntryBatch {
         all.add(slice);
       }
     }
-    return all.isEmpty() ? EMPTY : new EntryBatch(all.toArray(new FrameRun[0]));
+    return all.isEmpty() ? EMPTY : new EntryBatch(all.toArray(new ArrayEntryBatch[0]));
   }
 
   /** How many entries. */
@@ -98,13 +98,13 @@ public final class EntryBatch {
 
   /** The term of an entry in this batch. */
   public long termAt(long index) {
-    FrameRun slice = sliceOf(index);
+    ArrayEntryBatch slice = sliceOf(index);
     return Frame.term(slice.bytes, slice.offset(index));
   }
 
   /** Replicated time of an entry in this batch, ns. */
   public long timeAt(long index) {
-    FrameRun slice = sliceOf(index);
+    ArrayEntryBatch slice = sliceOf(index);
     return Frame.time(slice.bytes, slice.offset(index));
   }
 
@@ -119,8 +119,8 @@ public final class EntryBatch {
    */
   public boolean isOrdered() {
     for (int i = 1; i < slices.length; i++) {
-      FrameRun before = slices[i - 1];
-      FrameRun next = slices[i];
+      ArrayEntryBatch before = slices[i - 1];
+      ArrayEntryBatch next = slices[i];
       if (next.firstTerm() < before.lastTerm() || next.firstTime() < before.lastTime()) {
         return false;
       }
@@ -130,12 +130,12 @@ public final class EntryBatch {
 
   /** Bytes of the frame at that index, header included. */
   public int frameBytes(long index) {
-    FrameRun slice = sliceOf(index);
+    ArrayEntryBatch slice = sliceOf(index);
     return slice.offsets[slice.from + (int) (index - slice.firstIndex) + 1] - slice.offset(index);
   }
 
-  private FrameRun sliceOf(long index) {
-    for (FrameRun slice : slices) {
+  private ArrayEntryBatch sliceOf(long index) {
+    for (ArrayEntryBatch slice : slices) {
       if (index >= slice.firstIndex && index - slice.firstIndex < slice.count()) { // end may wrap
         return slice;
       }
@@ -151,7 +151,7 @@ public final class EntryBatch {
     List<TermRun> runs = new ArrayList<>(1);
     long first = 0;
     long term = 0;
-    for (FrameRun slice : slices) {
+    for (ArrayEntryBatch slice : slices) {
       for (int i = slice.from; i < slice.to; i++) {
         long next = Frame.term(slice.bytes, slice.offsets[i]);
         if (next != term) {
@@ -173,7 +173,7 @@ public final class EntryBatch {
   /** The membership entries among them, oldest first. */
   public List<MembershipAt> memberships() {
     List<MembershipAt> found = List.of();
-    for (FrameRun slice : slices) {
+    for (ArrayEntryBatch slice : slices) {
       if (slice.memberships) { // seldom
         found = found.isEmpty() ? new ArrayList<>(1) : found;
         slice.addMemberships(found);
@@ -193,20 +193,21 @@ public final class EntryBatch {
     if (first < firstIndex() || last > lastIndex()) {
       throw new IndexOutOfBoundsException("no entries " + first + " to " + last + " in " + this);
     }
-    List<FrameRun> cut = new ArrayList<>(slices.length);
-    for (FrameRun s : slices) {
+    List<ArrayEntryBatch> cut = new ArrayList<>(slices.length);
+    for (ArrayEntryBatch s : slices) {
       long from = Math.max(first, s.firstIndex);
       long end = Math.min(last + 1, s.endIndex());
       if (from < end) {
         cut.add(s.range(from, end));
       }
     }
-    return new EntryBatch(cut.toArray(new FrameRun[0]));
+    return new EntryBatch(cut.toArray(new ArrayEntryBatch[0]));
   }
 
   /** The same in memory of its own, so that nothing else stays there because of it. */
   public EntryBatch copy() {
-    return new EntryBatch(Stream.of(slices).map(FrameRun::copy).toArray(FrameRun[]::new));
+    return new EntryBatch(
+        Stream.of(slices).map(ArrayEntryBatch::copy).toArray(ArrayEntryBatch[]::new));
   }
 
   /** As many entries from {@code first} on as fit into {@code maxBytes}, but at least one. */
@@ -230,14 +231,14 @@ public final class EntryBatch {
 
   /** The frames of one array, as a read-only view: nothing is copied. */
   public ByteBuffer slice(int i) {
-    FrameRun slice = slices[i];
+    ArrayEntryBatch slice = slices[i];
     return ByteBuffer.wrap(slice.bytes, slice.start(), slice.end() - slice.start())
         .asReadOnlyBuffer();
   }
 
   /** Hands each array with the range that the frames take to a sink, in order, without a copy. */
   public <X extends Exception> void writeTo(Sink<X> sink) throws X {
-    for (FrameRun slice : slices) {
+    for (ArrayEntryBatch slice : slices) {
       sink.write(slice.bytes, slice.start(), slice.end() - slice.start());
     }
   }
@@ -256,13 +257,13 @@ public final class EntryBatch {
 
   /** Walks over the entries without an object for each; one thread at a time. */
   public static final class Cursor {
-    private final FrameRun[] slices;
+    private final ArrayEntryBatch[] slices;
     private int slice;
     private int frame;
     private int at;
     private byte @Nullable [] bytes;
 
-    private Cursor(FrameRun[] slices) {
+    private Cursor(ArrayEntryBatch[] slices) {
       this.slices = slices;
       this.frame = slices.length == 0 ? 0 : slices[0].from;
     }
@@ -270,7 +271,7 @@ public final class EntryBatch {
     /** Moves to the next entry; false at the end. */
     public boolean next() {
       while (slice < slices.length) {
-        FrameRun s = slices[slice];
+        ArrayEntryBatch s = slices[slice];
         if (frame < s.to) {
           bytes = s.bytes;
           at = s.offsets[frame++];
@@ -311,7 +312,7 @@ public final class EntryBatch {
 
     /** A read-only view of its payload. */
     public ByteBuffer payload() {
-      return FrameRun.payload(bytes(), at);
+      return ArrayEntryBatch.payload(bytes(), at);
     }
   }
 
@@ -393,8 +394,9 @@ public final class EntryBatch {
                 + bytes.length
                 + " were announced");
       }
-      FrameRun slice = new FrameRun(bytes, offsets, 0, frames, first.index(), memberships);
-      return new EntryBatch(new FrameRun[] {slice});
+      ArrayEntryBatch slice =
+          new ArrayEntryBatch(bytes, offsets, 0, frames, first.index(), memberships);
+      return new EntryBatch(new ArrayEntryBatch[] {slice});
     }
   }
 }

@@ -4,7 +4,7 @@ package io.bowline.raft.model;
 public record GroupId(String value) implements Comparable<GroupId> {
   /** Refuses a name that is not 1 to 63 of {@code [A-Za-z0-9._-]}. */
   public GroupId {
-    Ids.require("group id", value);
+    IdValidator.require("group id", value);
   }
 
   /** The id of that name. */

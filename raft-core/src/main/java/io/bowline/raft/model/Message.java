@@ -21,7 +21,7 @@ public sealed interface Message {
 
   /** Why nobody can have meant this message; null if it may be heard. Decoders ask it. */
   default @Nullable String problem() {
-    return MessageCheck.problem(this);
+    return MessageValidator.problem(this);
   }
 
   /** The sender. */

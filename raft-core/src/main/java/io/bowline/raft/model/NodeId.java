@@ -4,7 +4,7 @@ package io.bowline.raft.model;
 public record NodeId(String value) implements Comparable<NodeId> {
   /** Refuses a name that is not 1 to 63 of {@code [A-Za-z0-9._-]}. */
   public NodeId {
-    Ids.require("node id", value);
+    IdValidator.require("node id", value);
   }
 
   /** The id of that name. */

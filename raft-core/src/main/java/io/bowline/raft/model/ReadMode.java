@@ -25,7 +25,8 @@ public sealed interface ReadMode {
      * @throws ConfigException if there is no founding, or no such index
      */
     public AtLeast {
-      if (founding == null || !EntryCheck.isNumber(index)) { // one is made for each query decoded
+      if (founding == null
+          || !EntryValidator.isNumber(index)) { // one is made for each query decoded
         Problems problems = new Problems("ReadMode.atLeast");
         problems.given("founding", founding, "take it from the outcome that has the index");
         problems.within("index", index, 0, Message.MAX_NUMBER);

@@ -12,7 +12,7 @@ import java.io.OutputStream;
  */
 public interface SnapshotCompression {
   /** The state is stored as the machine writes it. */
-  SnapshotCompression NONE = new Uncompressed();
+  SnapshotCompression NONE = new NoCompression();
 
   /** The lowest {@link #code} of an embedder's own. */
   int LEAST_OWN_CODE = 16;
@@ -28,7 +28,7 @@ public interface SnapshotCompression {
    * @throws IllegalArgumentException if there is no such level
    */
   static SnapshotCompression deflate(int level) {
-    return new Deflate(level);
+    return new DeflateCompression(level);
   }
 
   /**
@@ -38,7 +38,7 @@ public interface SnapshotCompression {
    * @return whether it may have a code below {@link #LEAST_OWN_CODE}
    */
   static boolean isBuiltIn(SnapshotCompression method) {
-    return method instanceof Uncompressed || method instanceof Deflate;
+    return method instanceof NoCompression || method instanceof DeflateCompression;
   }
 
   /**

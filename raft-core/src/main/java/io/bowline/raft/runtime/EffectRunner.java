@@ -5,6 +5,17 @@ import io.bowline.raft.core.Input;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.exec.DeadlineTimer;
+import io.bowline.raft.runtime.exec.HaltHandler;
+import io.bowline.raft.runtime.log.EntryEncoder;
+import io.bowline.raft.runtime.log.LogWriter;
+import io.bowline.raft.runtime.log.TailCache;
+import io.bowline.raft.runtime.peer.Outbox;
+import io.bowline.raft.runtime.peer.SnapshotTransfer;
+import io.bowline.raft.runtime.peer.TransferResult;
+import io.bowline.raft.runtime.request.CommitLatencyTracker;
+import io.bowline.raft.runtime.request.ProposalTracker;
+import io.bowline.raft.runtime.request.ReadTracker;
 import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,16 +25,16 @@ import org.jspecify.annotations.Nullable;
  * once (entries cut from memory) comes out of {@link #nextAnswer} before anything else is stepped.
  */
 final class EffectRunner {
-  final Resting resting;
+  final QuiescenceHandler resting;
   private final Outbox outbox;
   private final SnapshotTransfer transfer;
-  private final DiskWriter writer;
+  private final LogWriter writer;
   private final TailCache tail;
-  private final LogProgress progress;
-  private final AppendTimes times;
+  private final LogProgressPublisher progress;
+  private final CommitLatencyTracker times;
   private final ProposalTracker proposals;
   private final ReadTracker reads;
-  private final Alarm wake;
+  private final DeadlineTimer wake;
   private final StateChangeHandler stateChanges;
   private final HaltHandler node;
   private final ArrayDeque<Input> answers = new ArrayDeque<>();
@@ -32,14 +43,14 @@ final class EffectRunner {
   EffectRunner(
       Outbox outbox,
       SnapshotTransfer transfer,
-      DiskWriter writer,
+      LogWriter writer,
       TailCache tail,
-      LogProgress progress,
-      AppendTimes times,
+      LogProgressPublisher progress,
+      CommitLatencyTracker times,
       ProposalTracker proposals,
       ReadTracker reads,
-      Alarm wake,
-      Resting resting,
+      DeadlineTimer wake,
+      QuiescenceHandler resting,
       StateChangeHandler stateChanges,
       HaltHandler node) {
     this.resting = resting;
@@ -62,7 +73,7 @@ final class EffectRunner {
    * @param brought what came with its input
    * @return why the proposals among that were refused; null if they were not
    */
-  @Nullable Refusal run(List<Effect> effects, Brought brought) {
+  @Nullable Refusal run(List<Effect> effects, InputPayload brought) {
     Refusal refusal = null;
     for (int i = 0; i < effects.size(); i++) {
       Effect effect = effects.get(i);
@@ -75,12 +86,13 @@ final class EffectRunner {
     return refusal;
   }
 
-  private static boolean isOf(Effect.Refuse refuse, Brought brought) {
-    return brought instanceof Brought.Proposed proposed && proposed.ticket() == refuse.ticket();
+  private static boolean isOf(Effect.Refuse refuse, InputPayload brought) {
+    return brought instanceof InputPayload.Proposed proposed
+        && proposed.ticket() == refuse.ticket();
   }
 
   /** The most frequent ones first. */
-  private void run(Effect effect, Brought brought) {
+  private void run(Effect effect, InputPayload brought) {
     if (effect instanceof Effect.SendEntries ask) {
       Input answer = outbox.send(ask);
       if (answer != null) {
@@ -103,11 +115,11 @@ final class EffectRunner {
       outbox.term(save.term());
       writer.saveBallot(save.write(), new Ballot(save.term(), save.votedFor()));
     } else if (effect instanceof Effect.AppendOwn own) {
-      write(own.write(), OwnEntries.encode(own));
+      write(own.write(), EntryEncoder.encode(own));
     } else if (effect instanceof Effect.SendSnapshot ask) {
       transfer.send(ask);
     } else if (effect instanceof Effect.StoreSnapshot store
-        && brought instanceof Brought.Chunk came) {
+        && brought instanceof InputPayload.Chunk came) {
       transfer.store(store, came.chunk());
     } else if (effect instanceof Effect.InstallSnapshot install) {
       tail.forget();
@@ -137,16 +149,16 @@ final class EffectRunner {
     }
   }
 
-  private EntryBatch entries(Effect.Append append, Brought brought) {
-    if (brought instanceof Brought.Received received) {
+  private EntryBatch entries(Effect.Append append, InputPayload brought) {
+    if (brought instanceof InputPayload.Received received) {
       return received.last(append.count());
     }
-    if (!(brought instanceof Brought.Proposed proposed)
+    if (!(brought instanceof InputPayload.Proposed proposed)
         || proposed.proposals().size() != append.count()) {
       throw new IllegalStateException("nothing to append for " + append);
     }
     EntryBatch batch =
-        OwnEntries.encode(proposed.proposals(), append.first(), append.replicatedTime());
+        EntryEncoder.encode(proposed.proposals(), append.first(), append.replicatedTime());
     times.appended(append.first().index(), proposed.proposals());
     proposals.onAppended(append.first(), proposed.proposals());
     return batch;

@@ -5,6 +5,14 @@ import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.exec.RuntimeConfig;
+import io.bowline.raft.runtime.log.LogWriter;
+import io.bowline.raft.runtime.peer.TransferResult;
+import io.bowline.raft.runtime.request.AdminRequests;
+import io.bowline.raft.runtime.request.AdmissionControl;
+import io.bowline.raft.runtime.request.PendingRequest;
+import io.bowline.raft.runtime.request.Proposal;
+import io.bowline.raft.runtime.request.Query;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -22,15 +30,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Any thread may add items. Only the Raft stage removes them.
  */
-final class Mailbox implements DiskWriter.Listener {
+public final class Mailbox implements LogWriter.Listener {
   /** Something that waits. */
   sealed interface Item {}
 
   /** Proposals of one caller. */
-  record Proposals(List<? extends Proposal> proposals, long bytes) implements Item {}
+  public record Proposals(List<? extends Proposal> proposals, long bytes) implements Item {}
 
   /** Queries of one caller. */
-  record Queries(List<? extends Query> queries) implements Item {}
+  public record Queries(List<? extends Query> queries) implements Item {}
 
   /** A peer's message. */
   record Received(Message message, Incarnation sender) implements Item {
@@ -68,7 +76,7 @@ final class Mailbox implements DiskWriter.Listener {
   private final AtomicInteger messages = new AtomicInteger();
   private final AtomicLong messageBytes = new AtomicLong();
   private final RuntimeConfig config;
-  private final Admission admission;
+  private final AdmissionControl admission;
   private final LongSupplier bytesBeforeDisk;
   private final Runnable wake;
   private final Runnable wakeInline;
@@ -80,9 +88,9 @@ final class Mailbox implements DiskWriter.Listener {
    * @param wake schedules the loop on its executor
    * @param wakeInline like {@code wake}, but may run the loop on the calling thread
    */
-  Mailbox(
+  public Mailbox(
       RuntimeConfig config,
-      Admission admission,
+      AdmissionControl admission,
       LongSupplier bytesBeforeDisk,
       Runnable wake,
       Runnable wakeInline) {
@@ -94,7 +102,7 @@ final class Mailbox implements DiskWriter.Listener {
   }
 
   /** Takes proposals, or says which bound is reached. */
-  @Nullable Refusal offer(Proposals waiting) {
+  public @Nullable Refusal offer(Proposals waiting) {
     int count = waiting.proposals().size();
     Refusal refusal = tooMany(count);
     if (refusal == null) {
@@ -104,7 +112,7 @@ final class Mailbox implements DiskWriter.Listener {
   }
 
   /** Takes queries, or says which bound is reached. */
-  @Nullable Refusal offer(Queries waiting) {
+  public @Nullable Refusal offer(Queries waiting) {
     int count = waiting.queries().size();
     Refusal refusal = tooMany(count);
     if (refusal == null) {
@@ -117,7 +125,8 @@ final class Mailbox implements DiskWriter.Listener {
     return enter(waiting, waiting.queries(), refusal);
   }
 
-  private @Nullable Refusal enter(Item item, List<? extends Call> calls, @Nullable Refusal bound) {
+  private @Nullable Refusal enter(
+      Item item, List<? extends PendingRequest> calls, @Nullable Refusal bound) {
     if (bound != null) {
       admission.turnedAway(calls);
       return bound;
@@ -163,7 +172,7 @@ final class Mailbox implements DiskWriter.Listener {
     wake.run();
   }
 
-  void post(Input input) {
+  public void post(Input input) {
     put(new CoreInput(input));
   }
 
@@ -202,7 +211,7 @@ final class Mailbox implements DiskWriter.Listener {
     post(new Input.Compacted(index));
   }
 
-  @Nullable Item poll() {
+  public @Nullable Item poll() {
     Item item = items.poll();
     if (item instanceof Proposals proposals) {
       callerItems.addAndGet(-proposals.proposals().size());

@@ -7,6 +7,13 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.exec.DeadlineTimer;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.runtime.observe.NodeObserver;
+import io.bowline.raft.runtime.peer.PeerAddresses;
+import io.bowline.raft.runtime.request.MembershipPublisher;
+import io.bowline.raft.runtime.request.ProposalTracker;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>State transitions are atomic and may happen on any thread. The Raft stage owns the timers.
  */
-final class NodeLifecycle {
+public final class NodeLifecycle {
   private enum State {
     OPEN,
     /** A leader is closing, and the Raft stage has not seen the request yet. */
@@ -60,12 +67,12 @@ final class NodeLifecycle {
   private final Mailbox mailbox;
   private final ProposalTracker proposals;
   private final PeerAddresses peers;
-  private final ClientNews clients;
-  private final HealthWatch health;
+  private final MembershipPublisher clients;
+  private final HealthMonitor health;
   private final NodeObserver observer;
   private final Consumer<StopReason> stopStages;
-  private final Alarm closeTimer;
-  private final Alarm disconnectTimer;
+  private final DeadlineTimer closeTimer;
+  private final DeadlineTimer disconnectTimer;
   private final CompletableFuture<@Nullable Void> logClosed = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> applyStopped = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> closed;
@@ -90,8 +97,8 @@ final class NodeLifecycle {
       Mailbox mailbox,
       ProposalTracker proposals,
       PeerAddresses peers,
-      ClientNews clients,
-      HealthWatch health,
+      MembershipPublisher clients,
+      HealthMonitor health,
       NodeObserver observer,
       NodeMetrics metrics,
       Consumer<StopReason> stopStages) {
@@ -106,8 +113,8 @@ final class NodeLifecycle {
     this.stopStages = stopStages;
     this.self = config.self();
     this.electionTimeoutNanos = config.electionTimeoutNanos();
-    this.closeTimer = new Alarm(environment, mailbox::execute, this::closeNow);
-    this.disconnectTimer = new Alarm(environment, mailbox::execute, peers::dialNobody);
+    this.closeTimer = new DeadlineTimer(environment, mailbox::execute, this::closeNow);
+    this.disconnectTimer = new DeadlineTimer(environment, mailbox::execute, peers::dialNobody);
     this.closed = CompletableFuture.allOf(logClosed, applyStopped).thenRun(metrics::close);
   }
 
@@ -143,7 +150,7 @@ final class NodeLifecycle {
    * stops serving and dialling, but still answers handshakes, so that an operator who tries to add
    * it again learns why that fails.
    */
-  void onRemoved(long index) {
+  public void onRemoved(long index) {
     mailbox.execute(() -> retire(index));
   }
 

@@ -4,6 +4,13 @@ import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.exec.Actor;
+import io.bowline.raft.runtime.exec.DeadlineTimer;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.request.AdminRequests;
+import io.bowline.raft.runtime.request.CompletionBatch;
+import io.bowline.raft.runtime.request.ProposalTracker;
+import io.bowline.raft.runtime.request.ReadTracker;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,9 +39,9 @@ final class NodeLoop extends Actor {
   private final ProposalTracker proposals;
   private final ReadTracker reads;
   private final AdminRequests adminRequests;
-  private final Outcomes outcomes;
-  private final Alarm deadlines;
-  private final HealthWatch health;
+  private final CompletionBatch outcomes;
+  private final DeadlineTimer deadlines;
+  private final HealthMonitor health;
   private final NodeLifecycle lifecycle;
   private final Runnable publishMetrics;
   private final Executor callbacks;
@@ -43,7 +50,7 @@ final class NodeLoop extends Actor {
   private final List<Input> early = new ArrayList<>();
 
   /** Null until bootstrap completes, because the core must not run before that (identity 6). */
-  private @Nullable RunningCore core;
+  private @Nullable CoreDriver core;
 
   private long now;
   private volatile @Nullable Runnable shutdown;
@@ -56,9 +63,9 @@ final class NodeLoop extends Actor {
       ProposalTracker proposals,
       ReadTracker reads,
       AdminRequests adminRequests,
-      Outcomes outcomes,
-      Alarm deadlines,
-      HealthWatch health,
+      CompletionBatch outcomes,
+      DeadlineTimer deadlines,
+      HealthMonitor health,
       NodeLifecycle lifecycle,
       Runnable publishMetrics) {
     super(environment.executor(NodeEnvironment.Stage.RAFT));
@@ -77,7 +84,7 @@ final class NodeLoop extends Actor {
   }
 
   /** Starts stepping the core. Called once. */
-  void start(RunningCore started) {
+  void start(CoreDriver started) {
     if (stoppedBecause == null) {
       core = started;
       started.runner().resting.end();
@@ -103,12 +110,12 @@ final class NodeLoop extends Actor {
   // ---- one iteration
 
   @Override
-  boolean hasWork() {
+  public boolean hasWork() {
     return !mailbox.isEmpty() || shutdown != null;
   }
 
   @Override
-  void turn() {
+  public void turn() {
     now = environment.nanoTime();
     shutDownIfRequested();
     long bytes = 0;
@@ -161,11 +168,11 @@ final class NodeLoop extends Actor {
       return;
     }
     Message message = received.message();
-    Brought payload = Brought.NOTHING;
+    InputPayload payload = InputPayload.NOTHING;
     if (message instanceof Message.AppendEntries append && !append.entries().isEmpty()) {
-      payload = new Brought.Received(append.entries());
+      payload = new InputPayload.Received(append.entries());
     } else if (message instanceof Message.SnapshotChunk chunk) {
-      payload = new Brought.Chunk(chunk);
+      payload = new InputPayload.Chunk(chunk);
     } else if (message instanceof Message.Heartbeat heartbeat) {
       if (heartbeat.leaseNanos() > 0) {
         // A lease grant must not start before the heartbeat was sent, which may have been after
@@ -199,7 +206,7 @@ final class NodeLoop extends Actor {
   private void submitProposals() {
     ProposalTracker.Batch batch = proposals.nextBatch(now);
     if (batch != null) {
-      Brought payload = new Brought.Proposed(batch.input().ticket(), batch.proposals());
+      InputPayload payload = new InputPayload.Proposed(batch.input().ticket(), batch.proposals());
       proposals.onBatchStepped(step(batch.input(), payload));
     }
   }
@@ -238,11 +245,11 @@ final class NodeLoop extends Actor {
   }
 
   private void step(Input input) {
-    step(input, Brought.NOTHING);
+    step(input, InputPayload.NOTHING);
   }
 
   /** Steps the core, and returns why the proposals in the payload were refused, if they were. */
-  private @Nullable Refusal step(Input input, Brought payload) {
+  private @Nullable Refusal step(Input input, InputPayload payload) {
     return core == null || stoppedBecause != null ? notRunning() : core.step(input, payload, now);
   }
 
@@ -279,7 +286,7 @@ final class NodeLoop extends Actor {
   }
 
   @Override
-  void failed(Throwable cause) {
+  public void failed(Throwable cause) {
     lifecycle.halt(
         "the raft stage threw " + cause + ": keep the files, report it, and restart the process",
         cause);

@@ -1,10 +1,10 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.bootstrap.BootstrapProtocol;
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.core.RaftCore;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.founding.Founder;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
@@ -18,7 +18,40 @@ import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
-import io.bowline.raft.runtime.NodeEvents.LeaderView;
+import io.bowline.raft.runtime.apply.ApplyMonitor;
+import io.bowline.raft.runtime.apply.ApplyPipeline;
+import io.bowline.raft.runtime.apply.CompatibilityLevels;
+import io.bowline.raft.runtime.apply.ReplicatedState;
+import io.bowline.raft.runtime.exec.DeadlineTimer;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.RuntimeConfig;
+import io.bowline.raft.runtime.exec.SnapshotThrottle;
+import io.bowline.raft.runtime.handshake.HandshakeHandler;
+import io.bowline.raft.runtime.handshake.HandshakeStage;
+import io.bowline.raft.runtime.handshake.PeerDiagnostics;
+import io.bowline.raft.runtime.log.LogWriter;
+import io.bowline.raft.runtime.log.TailCache;
+import io.bowline.raft.runtime.observe.NodeEventListener.LeaderView;
+import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.runtime.observe.NodeObserver;
+import io.bowline.raft.runtime.observe.PeerMetricsSampler;
+import io.bowline.raft.runtime.observe.RefusalCounters;
+import io.bowline.raft.runtime.observe.SnapshotProgress;
+import io.bowline.raft.runtime.peer.Outbox;
+import io.bowline.raft.runtime.peer.PeerAddresses;
+import io.bowline.raft.runtime.peer.SnapshotTransfer;
+import io.bowline.raft.runtime.request.AdminRequests;
+import io.bowline.raft.runtime.request.AdmissionControl;
+import io.bowline.raft.runtime.request.CommitLatencyTracker;
+import io.bowline.raft.runtime.request.CompletionBatch;
+import io.bowline.raft.runtime.request.MembershipPublisher;
+import io.bowline.raft.runtime.request.PendingProposals;
+import io.bowline.raft.runtime.request.Proposal;
+import io.bowline.raft.runtime.request.ProposalTracer;
+import io.bowline.raft.runtime.request.ProposalTracker;
+import io.bowline.raft.runtime.request.Query;
+import io.bowline.raft.runtime.request.ReadTracker;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
@@ -49,26 +82,26 @@ import org.jspecify.annotations.Nullable;
 public final class NodeRuntime {
   private final NodeSetup setup;
   private final RaftStorage storage;
-  private final NodeWorld world;
+  private final GuardedEnvironment world;
   private final NodeMetrics metrics;
   private final NodeObserver observer;
-  private final Refusals refusals;
-  private final Traces traces;
-  private final Levels levels;
-  private final Admission admission;
+  private final RefusalCounters refusals;
+  private final ProposalTracer traces;
+  private final CompatibilityLevels levels;
+  private final AdmissionControl admission;
   private final Mailbox mailbox;
   private final PeerAddresses peers;
   private final PeerDiagnostics diagnostics = new PeerDiagnostics();
-  private final ClientNews news;
+  private final MembershipPublisher news;
   private final SnapshotThrottle snapshotThrottle;
-  private final SnapshotBoard snapshots;
-  private final DiskWriter writer;
+  private final SnapshotProgress snapshots;
+  private final LogWriter writer;
   private final ReplicatedState state;
   private final ApplyPipeline apply;
   private final SnapshotTransfer transfer;
   private final ReadTracker reads;
   private final AdminRequests adminRequests;
-  private final HealthWatch health;
+  private final HealthMonitor health;
   private final NodeLifecycle lifecycle;
   private final HandshakeStage handshake;
   private final StateChangeHandler stateChanges;
@@ -104,10 +137,10 @@ public final class NodeRuntime {
     this.observer =
         new NodeObserver(
             group, transport, storage, world, setup.events(), metrics, setup.applicationLevel());
-    this.refusals = new Refusals(observer.events(), world::nanoTime);
-    this.traces = new Traces(setup.tracer(), group, self, world);
-    this.snapshots = new SnapshotBoard(world, setup.events(), observer.events()::tell);
-    this.news = new ClientNews(group, world.foreign());
+    this.refusals = new RefusalCounters(observer.events(), world::nanoTime);
+    this.traces = new ProposalTracer(setup.tracer(), group, self, world);
+    this.snapshots = new SnapshotProgress(world, setup.events(), observer.events()::tell);
+    this.news = new MembershipPublisher(group, world.foreign());
 
     // Objects that more than one stage uses. Each synchronizes its own state.
     TailCache tail = new TailCache(config.tailCacheBytes());
@@ -115,7 +148,7 @@ public final class NodeRuntime {
       tail.borrowsFrom(setup.sharing().caches());
     }
     PendingProposals pending = new PendingProposals();
-    this.admission = new Admission(config, world::nanoTime);
+    this.admission = new AdmissionControl(config, world::nanoTime);
     this.mailbox =
         new Mailbox(
             config,
@@ -123,13 +156,13 @@ public final class NodeRuntime {
             tail::undurableBytes,
             () -> loop().wake(),
             () -> loop().wakeInline());
-    this.levels = new Levels(setup.applicationLevel());
+    this.levels = new CompatibilityLevels(setup.applicationLevel());
     this.peers = new PeerAddresses(group, self, transport, world.foreign(), initial, setup.hints());
     this.snapshotThrottle = new SnapshotThrottle(world, config.snapshotBytesPerSecond());
 
     // Log stage.
     this.writer =
-        new DiskWriter(
+        new LogWriter(
             storage,
             world,
             world.executor(NodeEnvironment.Stage.LOG),
@@ -163,7 +196,7 @@ public final class NodeRuntime {
             pending,
             admission,
             metrics,
-            new ApplyWatch(metrics, world, tracing),
+            new ApplyMonitor(metrics, world, tracing),
             this::onApplied,
             this::onStateLost,
             this::halt);
@@ -172,8 +205,9 @@ public final class NodeRuntime {
     // Raft stage: requests. The core refuses proposals and reads with the same effect, so both
     // draw their tickets from one sequence.
     LongSupplier tickets = () -> ++lastTicket;
-    Outcomes outcomes = new Outcomes(admission);
-    Alarm deadlines = new Alarm(world, mailbox::execute, () -> loop().expireRequests());
+    CompletionBatch outcomes = new CompletionBatch(admission);
+    DeadlineTimer deadlines =
+        new DeadlineTimer(world, mailbox::execute, () -> loop().expireRequests());
     ProposalTracker proposals =
         new ProposalTracker(
             pending, outcomes, tickets, deadlines, metrics, mailbox::requestIteration);
@@ -184,7 +218,7 @@ public final class NodeRuntime {
 
     // Raft stage: health, lifecycle and handshakes.
     this.health =
-        new HealthWatch(
+        new HealthMonitor(
             setup.core().electionTimeoutNanos(),
             world,
             apply,
@@ -206,7 +240,7 @@ public final class NodeRuntime {
             observer,
             metrics,
             reason -> loop().requestShutdown(() -> stopStages(reason)));
-    Founder founder = setup.founder();
+    BootstrapProtocol founder = setup.founder();
     this.ownReplica = founder.state();
     this.handshake =
         new HandshakeStage(
@@ -252,12 +286,12 @@ public final class NodeRuntime {
             transfer,
             writer,
             tail,
-            new LogProgress(writer, apply, tail, metrics),
-            new AppendTimes(observer, world::nanoTime, tracing),
+            new LogProgressPublisher(writer, apply, tail, metrics),
+            new CommitLatencyTracker(observer, world::nanoTime, tracing),
             proposals,
             reads,
-            new Alarm(world, mailbox::execute, () -> loop().onCoreTimer()),
-            new Resting(setup, tail, observer, mailbox::post),
+            new DeadlineTimer(world, mailbox::execute, () -> loop().onCoreTimer()),
+            new QuiescenceHandler(setup, tail, observer, mailbox::post),
             stateChanges,
             this::halt);
     this.loop =
@@ -326,9 +360,9 @@ public final class NodeRuntime {
     runner.begins(core.status().commitIndex());
     MembershipAt committed = core.status().committed();
     stateChanges.onMembershipCommitted(committed.id().index(), committed.membership());
-    PeerFigures peerMetrics = new PeerFigures(metrics, storage::bytesFrom);
+    PeerMetricsSampler peerMetrics = new PeerMetricsSampler(metrics, storage::bytesFrom);
     mailbox.execute(
-        () -> loop.start(new RunningCore(core, runner, peerMetrics, apply::lastApplied)));
+        () -> loop.start(new CoreDriver(core, runner, peerMetrics, apply::lastApplied)));
     mailbox.post(HandshakeStage.replicaInput(setup.core().self(), ownReplica));
     if (setup.core().mayRest()) {
       mailbox.post(new Input.Lot(setup.group().value().hashCode()));
@@ -425,7 +459,7 @@ public final class NodeRuntime {
   }
 
   /** The receiver of the transport's handshake events. */
-  public Handshakes handshakes() {
+  public HandshakeHandler handshakes() {
     return handshake;
   }
 
@@ -534,22 +568,22 @@ public final class NodeRuntime {
   }
 
   /** The newest snapshot and the snapshot work in progress. */
-  public SnapshotBoard snapshots() {
+  public SnapshotProgress snapshots() {
     return snapshots;
   }
 
   /** Publishes member addresses to connected clients. */
-  public ClientNews news() {
+  public MembershipPublisher news() {
     return news;
   }
 
   /** Reports traced proposals to the host's tracer. */
-  public Traces traces() {
+  public ProposalTracer traces() {
     return traces;
   }
 
   /** Counts refusals by reason. */
-  public Refusals refusals() {
+  public RefusalCounters refusals() {
     return refusals;
   }
 
@@ -566,15 +600,15 @@ public final class NodeRuntime {
     return loop;
   }
 
-  Mailbox mailbox() {
+  public Mailbox mailbox() {
     return mailbox;
   }
 
-  Admission admission() {
+  AdmissionControl admission() {
     return admission;
   }
 
-  NodeLifecycle lifecycle() {
+  public NodeLifecycle lifecycle() {
     return lifecycle;
   }
 

@@ -1,10 +1,15 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.bootstrap.BootstrapProtocol;
 import io.bowline.raft.core.CoreConfig;
-import io.bowline.raft.founding.Founder;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Tracer;
+import io.bowline.raft.runtime.apply.Applier;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.RuntimeConfig;
+import io.bowline.raft.runtime.observe.NodeEventListener;
+import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.transport.DirectoryState;
@@ -28,18 +33,18 @@ public record NodeSetup(
     RuntimeConfig config,
     RaftStorage storage,
     Transport transport,
-    NodeWorld world,
+    GuardedEnvironment world,
     Applier applier,
-    NodeEvents events,
+    NodeEventListener events,
     NodeMetrics metrics,
     @Nullable Tracer tracer,
     @Nullable Membership hints,
     boolean listensFirst,
     int applicationLevel,
-    @Nullable Sharing sharing) {
+    @Nullable HostResources sharing) {
 
   /** Of this start: it says what the directory is, and which levels this process has. */
-  Founder founder() {
+  BootstrapProtocol founder() {
     Identity identity = storage.identity();
     DirectoryState state =
         new DirectoryState(
@@ -51,7 +56,7 @@ public record NodeSetup(
             applicationLevel,
             transport.address());
     long timeout = core.electionTimeoutNanos();
-    return new Founder(
+    return new BootstrapProtocol(
         core.self(), state, identity.list(), listensFirst, world.nanoTime(), timeout);
   }
 }

@@ -3,6 +3,11 @@ package io.bowline.raft.runtime;
 import io.bowline.raft.core.Effect;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.runtime.handshake.HandshakeStage;
+import io.bowline.raft.runtime.observe.NodeObserver;
+import io.bowline.raft.runtime.peer.PeerAddresses;
+import io.bowline.raft.runtime.request.AdminRequests;
+import io.bowline.raft.runtime.request.MembershipPublisher;
 import java.util.Objects;
 
 /**
@@ -15,9 +20,9 @@ final class StateChangeHandler {
   private final Incarnation incarnation;
   private final PeerAddresses peers;
   private final HandshakeStage handshake;
-  private final ClientNews clients;
+  private final MembershipPublisher clients;
   private final AdminRequests adminRequests;
-  private final HealthWatch health;
+  private final HealthMonitor health;
   private final NodeLifecycle lifecycle;
   private final NodeObserver observer;
 
@@ -25,9 +30,9 @@ final class StateChangeHandler {
       Incarnation incarnation,
       PeerAddresses peers,
       HandshakeStage handshake,
-      ClientNews clients,
+      MembershipPublisher clients,
       AdminRequests adminRequests,
-      HealthWatch health,
+      HealthMonitor health,
       NodeLifecycle lifecycle,
       NodeObserver observer) {
     this.incarnation = incarnation;

@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
 class CatchingUpTest {
   private static final long TIMEOUT = 100;
 
-  private final Progress learner = new Progress(ScenarioWorld.peerOf(NodeId.of("n4")), 1, 1, 0);
+  private final FollowerProgress learner =
+      new FollowerProgress(ScenarioWorld.peerOf(NodeId.of("n4")), 1, 1, 0);
 
   @Test
   void whoHasWithinATimeoutWhatThereWasIsCaughtUp() {

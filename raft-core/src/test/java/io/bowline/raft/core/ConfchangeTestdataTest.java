@@ -55,7 +55,7 @@ class ConfchangeTestdataTest {
       }
       last.forEach((id, what) -> add(what, id, changes));
       Membership before = Objects.requireNonNull(now);
-      Reconfiguration next = Reconfiguration.of(before, changes, this::met);
+      ReconfigurationPlanner next = ReconfigurationPlanner.of(before, changes, this::met);
       if (next.refused() != null) {
         assertThat(next.refused().reason()).isEqualTo(Reason.LAST_VOTER);
         return "removed all voters";
@@ -75,8 +75,8 @@ class ConfchangeTestdataTest {
       return text(after);
     }
 
-    private Directory met(NodeId id) {
-      return new Directory(peer(Integer.parseInt(id.value().substring(1))).incarnation(), 1, 1);
+    private ReplicaInfo met(NodeId id) {
+      return new ReplicaInfo(peer(Integer.parseInt(id.value().substring(1))).incarnation(), 1, 1);
     }
 
     /** Their words say what a node shall be, whatever it is; ours name what it is. */

@@ -114,7 +114,8 @@ class InvariantTest {
             ScenarioSetup.world("n1 leader of n1 n2, term 2, log 1@2")
                 .step(new Input.Sent(N2, 1, 2, 0)));
     breaks.put(
-        Invariant.NEXT_ABOVE_MATCH, () -> new Progress(N2, 1, 1, 0).matched(Long.MAX_VALUE, 0));
+        Invariant.NEXT_ABOVE_MATCH,
+        () -> new FollowerProgress(N2, 1, 1, 0).matched(Long.MAX_VALUE, 0));
     breaks.put(Invariant.READS_AFTER_OWN_COMMIT, () -> state(3).readsReady(1, 2));
     breaks.putAll(breaksOfNumbers());
     breaks.putAll(breaksOfMemberships());
@@ -133,23 +134,24 @@ class InvariantTest {
     breaks.put(
         Invariant.ONE_RANGE_ASKED,
         () -> {
-          Progress peer = new Progress(N2, 1, 1, 0);
+          FollowerProgress peer = new FollowerProgress(N2, 1, 1, 0);
           peer.ask();
           peer.ask();
         });
     breaks.put(
         Invariant.IN_FLIGHT_NOT_NEGATIVE,
         () -> {
-          Backlog backlog = new Backlog();
+          UnackedBatches backlog = new UnackedBatches();
           backlog.add(1, -1);
           backlog.add(2, 0);
           backlog.answered(0);
         });
-    breaks.put(Invariant.REPLICATION_NUMBERS_GROW, () -> new Progress(N2, 2, 1, 0).open(2, 1, 0));
+    breaks.put(
+        Invariant.REPLICATION_NUMBERS_GROW, () -> new FollowerProgress(N2, 2, 1, 0).open(2, 1, 0));
     breaks.put(
         Invariant.WRITE_NUMBERS_GROW,
         () -> {
-          WriteClaims claims = new WriteClaims(0);
+          DurableIndexTracker claims = new DurableIndexTracker(0);
           claims.claim(2, 1, 1);
           claims.claim(2, 2, 2);
         });

@@ -69,7 +69,7 @@ class LeaseAfterRestartTest {
   void noGroupCanConfigureALongerLeaseThanTheAssumedOne() {
     Problems problems = new Problems("settings");
 
-    settings(Promise.MAX_LEASE_NANOS + 1).check(problems);
+    settings(LeaseGrant.MAX_LEASE_NANOS + 1).check(problems);
 
     assertThatThrownBy(problems::throwIfAny).hasMessageContaining("leaseBound");
   }

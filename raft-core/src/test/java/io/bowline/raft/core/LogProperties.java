@@ -131,7 +131,7 @@ class LogProperties {
   @Property(tries = 500)
   void durableIndexIsWhatTheLastWritesOfEachIndexProve(
       @ForAll("changes") List<Change> changes, @ForAll int when) {
-    WriteClaims claims = new WriteClaims(0);
+    DurableIndexTracker claims = new DurableIndexTracker(0);
     List<Long> writeOf = new ArrayList<>();
     long write = 0;
     long durable = 0;

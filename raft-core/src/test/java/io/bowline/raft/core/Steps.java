@@ -17,15 +17,15 @@ final class Steps {
 
   /** The one before, and then each entry; these stand at the indexes 1, 2 and 3. */
   static List<Membership> of(
-      Membership before, List<MemberChange> changes, Function<NodeId, @Nullable Directory> met) {
+      Membership before, List<MemberChange> changes, Function<NodeId, @Nullable ReplicaInfo> met) {
     List<Membership> steps = new ArrayList<>(List.of(before));
     Membership now = before;
-    boolean done = Reconfiguration.of(now, changes, met).isTrue();
+    boolean done = ReconfigurationPlanner.of(now, changes, met).isTrue();
     while (!done) {
       if (now.isJoint()) {
-        now = Reconfiguration.finished(now, steps.size());
+        now = ReconfigurationPlanner.finished(now, steps.size());
       } else {
-        Reconfiguration next = Reconfiguration.of(now, changes, met);
+        ReconfigurationPlanner next = ReconfigurationPlanner.of(now, changes, met);
         assertThat(next.refused()).as("%s at %s", changes, now).isNull();
         now = next.next(steps.size(), new Origin(0, 1, next.isOneStep()));
       }

@@ -17,8 +17,8 @@ class LogEscapingTest {
   private static final String ESCAPED = "x\\u001b[2J\\r\\nERROR forged";
 
   private final Queue<SubstituteLoggingEvent> events = new ArrayDeque<>();
-  private final GuardedLog log =
-      GuardedLog.over(
+  private final GuardedLogger log =
+      GuardedLogger.over(
           new EventRecordingLogger(new SubstituteLogger("test", events, false), events));
 
   @Test

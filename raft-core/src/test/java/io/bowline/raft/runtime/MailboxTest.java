@@ -11,6 +11,14 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.exec.RuntimeConfig;
+import io.bowline.raft.runtime.log.TailCache;
+import io.bowline.raft.runtime.log.TailCacheTest;
+import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.runtime.observe.RecordedMetrics;
+import io.bowline.raft.runtime.request.AdmissionControl;
+import io.bowline.raft.runtime.request.AdmissionControlTest;
+import io.bowline.raft.runtime.request.Proposal;
 import io.bowline.raft.storage.directory.Entries;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -22,9 +30,10 @@ class MailboxTest {
   private static final Incarnation SENDER = Incarnation.draw(new SplittableRandom(1));
 
   private final TailCache tail = new TailCache(0);
-  private final Admission admission = new Admission(AdmissionTest.CONFIG, () -> 0);
+  private final AdmissionControl admission =
+      new AdmissionControl(AdmissionControlTest.CONFIG, () -> 0);
   private final Mailbox mailbox =
-      new Mailbox(AdmissionTest.CONFIG, admission, tail::undurableBytes, () -> {}, () -> {});
+      new Mailbox(AdmissionControlTest.CONFIG, admission, tail::undurableBytes, () -> {}, () -> {});
 
   private static Mailbox.Received entries(EntryBatch batch) {
     return new Mailbox.Received(
@@ -40,7 +49,7 @@ class MailboxTest {
     }
 
     assertThat(taken)
-        .isEqualTo((int) (AdmissionTest.CONFIG.maxReceivedBytes() / batch.byteLength()));
+        .isEqualTo((int) (AdmissionControlTest.CONFIG.maxReceivedBytes() / batch.byteLength()));
     assertThat(mailbox.offer(new Mailbox.Received(new Message.VoteReply(LEADER, 1, true), SENDER)))
         .isTrue();
     mailbox.poll();
@@ -49,7 +58,7 @@ class MailboxTest {
 
   @Test
   void entriesThatJustFillTheBoundAreTaken() {
-    int half = (int) AdmissionTest.CONFIG.maxReceivedBytes() / 2 - Frame.HEADER_BYTES;
+    int half = (int) AdmissionControlTest.CONFIG.maxReceivedBytes() / 2 - Frame.HEADER_BYTES;
     assertThat(mailbox.offer(entries(Entries.batch(1, 1, 1, half)))).isTrue();
 
     assertThat(mailbox.offer(entries(Entries.batch(2, 1, 1, half + 1)))).isFalse();
@@ -58,10 +67,14 @@ class MailboxTest {
 
   @Test
   void theBoundItselfHasRoom() {
-    RuntimeConfig config = AdmissionTest.config(2);
+    RuntimeConfig config = AdmissionControlTest.config(2);
     Mailbox small =
         new Mailbox(
-            config, new Admission(config, () -> 0), tail::undurableBytes, () -> {}, () -> {});
+            config,
+            new AdmissionControl(config, () -> 0),
+            tail::undurableBytes,
+            () -> {},
+            () -> {});
 
     for (int i = 0; i < 2; i++) {
       assertThat(small.offer(new Mailbox.Proposals(List.of(new Ignored()), 0))).isNull();
@@ -88,10 +101,14 @@ class MailboxTest {
   /** Nobody could ever ask for so much at once otherwise. */
   @Test
   void aBatchThatIsLargerThanTheBoundIsTakenAlone() {
-    RuntimeConfig config = AdmissionTest.config(2);
+    RuntimeConfig config = AdmissionControlTest.config(2);
     Mailbox small =
         new Mailbox(
-            config, new Admission(config, () -> 0), tail::undurableBytes, () -> {}, () -> {});
+            config,
+            new AdmissionControl(config, () -> 0),
+            tail::undurableBytes,
+            () -> {},
+            () -> {});
     List<Ignored> three = List.of(new Ignored(), new Ignored(), new Ignored());
 
     assertThat(small.offer(new Mailbox.Proposals(three, 0))).isNull();

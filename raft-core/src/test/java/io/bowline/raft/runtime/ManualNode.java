@@ -1,7 +1,7 @@
 package io.bowline.raft.runtime;
 
-import static io.bowline.raft.runtime.ManualEnvironment.MILLI;
-import static io.bowline.raft.runtime.ManualEnvironment.SECOND;
+import static io.bowline.raft.runtime.exec.ManualEnvironment.MILLI;
+import static io.bowline.raft.runtime.exec.ManualEnvironment.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.core.CoreConfig;
@@ -19,6 +19,15 @@ import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.runtime.apply.CountingApplier;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.ManualEnvironment;
+import io.bowline.raft.runtime.exec.RuntimeConfig;
+import io.bowline.raft.runtime.observe.NodeEventListener;
+import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.runtime.observe.RecordedMetrics;
+import io.bowline.raft.runtime.request.Proposal;
+import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Fixture;
 import io.bowline.raft.storage.directory.SegmentedStorage;
@@ -35,11 +44,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The whole runtime of a group's only member in a {@link ManualEnvironment}, and all that it tells.
  */
-final class ManualNode {
+public final class ManualNode {
   static final long SNAPSHOT_LOG_BYTES = 80_000;
-  static final long SNAPSHOT_BYTES_A_SECOND = 4 << 20;
-  static final long MAX_PINNED_BYTES = 500_000;
-  static final RuntimeConfig CONFIG =
+  public static final long SNAPSHOT_BYTES_A_SECOND = 4 << 20;
+  public static final long MAX_PINNED_BYTES = 500_000;
+  public static final RuntimeConfig CONFIG =
       new RuntimeConfig(
           5_000,
           100,
@@ -56,24 +65,24 @@ final class ManualNode {
           SnapshotCompression.NONE,
           100 * MILLI);
 
-  final ManualEnvironment world;
-  final CountingApplier machine = new CountingApplier();
-  final RecordedMetrics metrics = new RecordedMetrics();
+  public final ManualEnvironment world;
+  public final CountingApplier machine = new CountingApplier();
+  public final RecordedMetrics metrics = new RecordedMetrics();
 
   /** Events, and calls of the transport. */
-  final List<String> told = new ArrayList<>();
+  public final List<String> told = new ArrayList<>();
 
   /** Of proposals and reads, in the order in which they ended. */
-  final List<Object> outcomes = new ArrayList<>();
+  public final List<Object> outcomes = new ArrayList<>();
 
-  final NodeSetup setup;
-  final NodeRuntime runtime;
+  public final NodeSetup setup;
+  public final NodeRuntime runtime;
 
   /** What the transport was told last. */
-  Map<NodeId, List<String>> dialled = Map.of();
+  public Map<NodeId, List<String>> dialled = Map.of();
 
   /** Opens the directory on that world's disk, or makes it; nothing runs yet. */
-  ManualNode(ManualEnvironment world) throws StorageException {
+  public ManualNode(ManualEnvironment world) throws StorageException {
     this(world, Membership.of(Member.voter(Fixture.NODE, "n1:1")));
   }
 
@@ -101,7 +110,7 @@ final class ManualNode {
             true,
             true,
             0);
-    NodeWorld own = new NodeWorld(world, Fixture.GROUP, Fixture.NODE);
+    GuardedEnvironment own = new GuardedEnvironment(world, Fixture.GROUP, Fixture.NODE);
     this.setup =
         new NodeSetup(
             Fixture.GROUP,
@@ -122,7 +131,7 @@ final class ManualNode {
   }
 
   /** One that leads, and has applied its first entry. */
-  static ManualNode leading(ManualEnvironment world) throws StorageException {
+  public static ManualNode leading(ManualEnvironment world) throws StorageException {
     ManualNode node = new ManualNode(world);
     node.runtime.start();
     world.pass(MILLI);
@@ -157,7 +166,7 @@ final class ManualNode {
     note(runtime.propose(List.of(proposal), false));
   }
 
-  void propose(int bytes) {
+  public void propose(int bytes) {
     offer(bytes);
     world.run();
   }
@@ -187,7 +196,7 @@ final class ManualNode {
     }
   }
 
-  SnapshotOutcome snapshot() {
+  public SnapshotOutcome snapshot() {
     List<SnapshotOutcome> heard = new ArrayList<>();
     runtime.snapshot(heard::add);
     world.run();
@@ -195,13 +204,13 @@ final class ManualNode {
     return heard.get(0);
   }
 
-  void close() {
+  public void close() {
     CompletableFuture<?> closed = runtime.close(0);
     world.pass(SECOND);
     assertThat(closed).isCompleted();
   }
 
-  private final class Events implements NodeEvents {
+  private final class Events implements NodeEventListener {
     @Override
     public void roleChanged(NodeRole role, long term, @Nullable NodeId leader) {
       told.add(role + " " + term);

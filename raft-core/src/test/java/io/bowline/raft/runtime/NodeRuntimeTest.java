@@ -1,14 +1,17 @@
 package io.bowline.raft.runtime;
 
-import static io.bowline.raft.runtime.ManualEnvironment.MILLI;
-import static io.bowline.raft.runtime.ManualEnvironment.SECOND;
+import static io.bowline.raft.runtime.exec.ManualEnvironment.MILLI;
+import static io.bowline.raft.runtime.exec.ManualEnvironment.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.ManualEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.observe.NodeEventListener;
 import io.bowline.raft.storage.directory.Fixture;
 import java.util.ArrayList;
 import java.util.List;
@@ -170,7 +173,7 @@ class NodeRuntimeTest {
     world.standing.add(Stage.LOG);
     CompletableFuture<?> closed = node.runtime.close(0);
     assertThat(node.runtime.view())
-        .isEqualTo(new NodeEvents.LeaderView(NodeRole.FOLLOWER, 1, null, null));
+        .isEqualTo(new NodeEventListener.LeaderView(NodeRole.FOLLOWER, 1, null, null));
     world.pass(SECOND);
     assertThat(node.runtime.unclosed()).isEqualTo("its log is not closed yet");
     assertThat(node.runtime.isStill()).isFalse();
@@ -186,7 +189,7 @@ class NodeRuntimeTest {
   @Test
   void aClosedNodeIsNotStillWhileAnythingOfItWaits() {
     node.close();
-    NodeWorld own = node.setup.world();
+    GuardedEnvironment own = node.setup.world();
 
     for (Runnable begins :
         List.<Runnable>of(

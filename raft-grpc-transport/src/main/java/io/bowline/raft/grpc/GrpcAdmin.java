@@ -1,5 +1,11 @@
 package io.bowline.raft.grpc;
 
+import io.bowline.raft.grpc.internal.admin.BackupSender;
+import io.bowline.raft.grpc.internal.net.HostPort;
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.peer.GrpcChannels;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.grpc.proto.AdminReply;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.grpc.proto.HostView;
@@ -33,7 +39,8 @@ public final class GrpcAdmin implements AutoCloseable {
               ProtoUtils.marshaller(AdminRequest.getDefaultInstance()),
               ProtoUtils.marshaller(AdminReply.getDefaultInstance()))
           .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
-          .setFullMethodName(MethodDescriptor.generateFullMethodName(Methods.ADMIN, Methods.ASK))
+          .setFullMethodName(
+              MethodDescriptor.generateFullMethodName(RpcMethods.ADMIN, RpcMethods.ASK))
           .build();
 
   /** Takes the replies before the last one: events, progress, the parts of a backup. */
@@ -45,14 +52,14 @@ public final class GrpcAdmin implements AutoCloseable {
     void accept(AdminReply reply) throws IOException;
   }
 
-  private final Gate gate;
+  private final AccessControl gate;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
   /** Each call is within it. */
   private final Context.CancellableContext open = Context.ROOT.withCancellation();
 
   private GrpcAdmin(@Nullable Tls tls) {
-    this.gate = new Gate(Tls.contextOrNull(tls), null, Authorizer.ALL_GROUPS);
+    this.gate = new AccessControl(Tls.contextOrNull(tls), null, Authorizer.ALL_GROUPS);
     gate.open();
   }
 
@@ -129,7 +136,7 @@ public final class GrpcAdmin implements AutoCloseable {
     HostPort.parse("address", address);
     ManagedChannel channel =
         channels.computeIfAbsent(
-            address, any -> Channels.open(address, Bounds.INBOUND_BYTES, gate));
+            address, any -> GrpcChannels.open(address, InputBounds.INBOUND_BYTES, gate));
     if (open.isCancelled()) {
       close();
     }
@@ -145,7 +152,7 @@ public final class GrpcAdmin implements AutoCloseable {
         channel.shutdown(); // the next call dials at once, and with the newest certificate
       }
       throw new IOException(
-          Channels.wasRefused(e.getStatus())
+          GrpcChannels.wasRefused(e.getStatus())
               ? "nobody listens there"
               : gate.describe(e.getStatus(), false),
           e);

@@ -1,7 +1,13 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.client.ClientTransport;
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.grpc.internal.client.ClientChannelPool;
+import io.bowline.raft.grpc.internal.client.GrpcClientConnection;
+import io.bowline.raft.grpc.internal.net.HostPort;
+import io.bowline.raft.grpc.internal.net.LoopbackPolicy;
+import io.bowline.raft.grpc.internal.net.SystemScheduler;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Problems;
 import io.grpc.Metadata;
@@ -21,11 +27,11 @@ public final class GrpcClientTransport implements ClientTransport {
   private static final String INVALID_TOKEN =
       "the token is not printable ASCII. If it comes from a file, strip the trailing line break";
 
-  private final SharedChannels channels;
-  private final Gate gate;
+  private final ClientChannelPool channels;
+  private final AccessControl gate;
   private final @Nullable Supplier<String> token;
   private final GrpcClientConnection.Context context;
-  private final Timer timer = new Timer("bowline-grpc-client-timer");
+  private final SystemScheduler timer = new SystemScheduler("bowline-grpc-client-timer");
   private final Set<GrpcClientConnection> connections = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
@@ -33,15 +39,15 @@ public final class GrpcClientTransport implements ClientTransport {
     this.token = builder.token;
     this.gate =
         builder.tls == null && !builder.plaintext
-            ? Gate.loopbackOnly()
-            : new Gate(Tls.contextOrNull(builder.tls), null, Authorizer.ALL_GROUPS);
-    this.channels = new SharedChannels(builder.maxReplyBytes + REPLY_HEADER_BYTES, gate);
+            ? AccessControl.loopbackOnly()
+            : new AccessControl(Tls.contextOrNull(builder.tls), null, Authorizer.ALL_GROUPS);
+    this.channels = new ClientChannelPool(builder.maxReplyBytes + REPLY_HEADER_BYTES, gate);
     this.context =
         new GrpcClientConnection.Context(
             channels, gate, timer, builder.maxReplyBytes, builder.queueBytes, connections::remove);
     gate.open();
     if (gate.isLoopbackOnly()) {
-      GuardedLog.of(GrpcClientTransport.class).warn(null, LoopbackPolicy.WARNING);
+      GuardedLogger.of(GrpcClientTransport.class).warn(null, LoopbackPolicy.WARNING);
     }
   }
 
@@ -82,18 +88,18 @@ public final class GrpcClientTransport implements ClientTransport {
     }
     Metadata headers = new Metadata();
     if (token != null) {
-      String authorization = Gate.BEARER + token.get();
+      String authorization = AccessControl.BEARER + token.get();
       // gRPC drops an invalid header and logs its value, which would disclose the token.
       if (authorization.chars().anyMatch(c -> c < ' ' || c > '~')) {
         timer.after(0, () -> listener.closed(INVALID_TOKEN));
         return new Unopened();
       }
-      headers.put(Gate.AUTHORIZATION, authorization);
+      headers.put(AccessControl.AUTHORIZATION, authorization);
     }
-    SharedChannels.Line line;
+    ClientChannelPool.Line line;
     try {
       line = channels.join(address);
-    } catch (SharedChannels.Paused paused) {
+    } catch (ClientChannelPool.Paused paused) {
       timer.after(
           0, () -> listener.closed(address + " is not dialled again yet: " + paused.getMessage()));
       return new Unopened();
@@ -136,7 +142,7 @@ public final class GrpcClientTransport implements ClientTransport {
     }
   }
 
-  SharedChannels channels() {
+  ClientChannelPool channels() {
     return channels;
   }
 
@@ -213,7 +219,7 @@ public final class GrpcClientTransport implements ClientTransport {
       problems.unless(
           tls != null || token == null,
           "tls=null, and a token is set: it would be sent in plaintext, so set tls");
-      Gate.rejectConflictingModes(Tls.contextOrNull(tls), plaintext, problems);
+      AccessControl.rejectConflictingModes(Tls.contextOrNull(tls), plaintext, problems);
       problems.throwIfAny();
       return new GrpcClientTransport(this);
     }

@@ -1,5 +1,19 @@
 package io.bowline.raft.grpc;
 
+import io.bowline.raft.grpc.internal.admin.AdminService;
+import io.bowline.raft.grpc.internal.client.ClientService;
+import io.bowline.raft.grpc.internal.limit.HealthCheckLimiter;
+import io.bowline.raft.grpc.internal.limit.NettyAcceptor;
+import io.bowline.raft.grpc.internal.limit.NettyFrameInspector;
+import io.bowline.raft.grpc.internal.limit.StreamAdmission;
+import io.bowline.raft.grpc.internal.net.HostPort;
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.peer.GrpcChannels;
+import io.bowline.raft.grpc.internal.peer.InboundPeerStream;
+import io.bowline.raft.grpc.internal.peer.TransportContext;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.wire.ConnectionKind;
+import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.model.GroupId;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
@@ -39,7 +53,7 @@ final class GrpcListener {
   }
 
   /** Listens; throws a BindException that says what to do if it cannot. */
-  static GrpcListener open(HostPort listen, PeerContext context, AdminService admin)
+  static GrpcListener open(HostPort listen, TransportContext context, AdminService admin)
       throws IOException {
     context.gate.requireOwn(context.local);
     StreamAdmission admission = context.admission;
@@ -51,21 +65,22 @@ final class GrpcListener {
             .workerEventLoopGroup(context.loops.workers)
             .channelFactory(() -> listening(context))
             .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
-            .decompressorRegistry(Channels.NO_DECOMPRESSORS)
+            .decompressorRegistry(GrpcChannels.NO_DECOMPRESSORS)
             .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
             .directExecutor() // callbacks only hand over
-            .maxInboundMessageSize(Bounds.INBOUND_BYTES)
-            .permitKeepAliveTime(Channels.KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
+            .maxInboundMessageSize(InputBounds.INBOUND_BYTES)
+            .permitKeepAliveTime(GrpcChannels.KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
-            .keepAliveTime(Channels.KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-            .keepAliveTimeout(Channels.KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .addTransportFilter(NettyGuard.attributes())
+            .keepAliveTime(GrpcChannels.KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(GrpcChannels.KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .addTransportFilter(NettyFrameInspector.attributes())
             .addStreamTracerFactory(StreamAdmission.malformedStreamTracers())
             .addService(peers(context, admission))
             .addService(ClientService.define(context, admission))
             .addService(admin.define(context, admission))
             .addService(
-                ServerInterceptors.intercept(health.getHealthService(), new HealthGuard(admission)))
+                ServerInterceptors.intercept(
+                    health.getHealthService(), new HealthCheckLimiter(admission)))
             .build();
     try {
       server.start();
@@ -76,7 +91,7 @@ final class GrpcListener {
     return new GrpcListener(server, health);
   }
 
-  private static ServerChannel listening(PeerContext context) {
+  private static ServerChannel listening(TransportContext context) {
     ServerChannel channel = context.loops.listening();
     channel.pipeline().addLast(new NettyAcceptor(context.gate, context.admission, context.loops));
     return channel;
@@ -110,14 +125,15 @@ final class GrpcListener {
     return refused;
   }
 
-  private static ServerServiceDefinition peers(PeerContext context, StreamAdmission admission) {
-    ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(Methods.PEER);
+  private static ServerServiceDefinition peers(
+      TransportContext context, StreamAdmission admission) {
+    ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(RpcMethods.PEER);
     for (ConnectionKind kind : ConnectionKind.values()) {
       service.addMethod(
-          Methods.served(Methods.PEER, kind.rpc()),
+          RpcMethods.served(RpcMethods.PEER, kind.rpc()),
           admission.guard(
-              Gate.Door.PEER,
-              (call, headers, inbound) -> PeerEndpoint.serve(context, kind, call, inbound)));
+              AccessControl.Door.PEER,
+              (call, headers, inbound) -> InboundPeerStream.serve(context, kind, call, inbound)));
     }
     return service.build();
   }

@@ -1,7 +1,24 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.RaftHost;
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.grpc.internal.admin.AdminService;
+import io.bowline.raft.grpc.internal.limit.StreamAdmission;
+import io.bowline.raft.grpc.internal.limit.TransportLimits;
+import io.bowline.raft.grpc.internal.net.HostPort;
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.LoopbackPolicy;
+import io.bowline.raft.grpc.internal.net.Scheduler;
+import io.bowline.raft.grpc.internal.net.SystemScheduler;
+import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
+import io.bowline.raft.grpc.internal.peer.InboundPeerStream;
+import io.bowline.raft.grpc.internal.peer.OutboundPeerStream;
+import io.bowline.raft.grpc.internal.peer.PeerDialerRegistry;
+import io.bowline.raft.grpc.internal.peer.PeerStream;
+import io.bowline.raft.grpc.internal.peer.TransportContext;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.wire.CodecWarmup;
+import io.bowline.raft.grpc.internal.wire.Packet;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
@@ -29,18 +46,18 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class GrpcTransport implements Transport {
-  private static final GuardedLog log = GuardedLog.of(GrpcTransport.class);
+  private static final GuardedLogger log = GuardedLogger.of(GrpcTransport.class);
 
   private final HostPort listen;
   private final @Nullable HostPort advertised;
   private final TransportLimits limits;
-  private final Gate gate;
+  private final AccessControl gate;
 
   private final Scheduler timer;
 
   private final AdminService admin = new AdminService();
-  private volatile @Nullable PeerContext context;
-  private volatile @Nullable PeerLinks links;
+  private volatile @Nullable TransportContext context;
+  private volatile @Nullable PeerDialerRegistry links;
   private volatile @Nullable GrpcListener listener;
   private volatile @Nullable String address;
   private boolean closed;
@@ -49,7 +66,7 @@ public final class GrpcTransport implements Transport {
       HostPort listen,
       @Nullable HostPort advertised,
       TransportLimits limits,
-      Gate gate,
+      AccessControl gate,
       Scheduler timer) {
     this.timer = timer;
     this.gate = gate;
@@ -72,12 +89,12 @@ public final class GrpcTransport implements Transport {
     if (context != null || closed) {
       throw new IllegalStateException("a transport is started once; build another one");
     }
-    GuardedLog own = log.about(local.node(), null);
-    RepeatedWarnings warnings = new RepeatedWarnings(own, timer::nanoTime);
-    PeerContext started =
-        new PeerContext(
+    GuardedLogger own = log.about(local.node(), null);
+    ThrottledWarnings warnings = new ThrottledWarnings(own, timer::nanoTime);
+    TransportContext started =
+        new TransportContext(
             local, handler, limits, warnings, gate, timer, this::seen, this::getsSnapshots);
-    Rehearsal.once();
+    CodecWarmup.once();
     GrpcListener open;
     try {
       open =
@@ -89,7 +106,7 @@ public final class GrpcTransport implements Transport {
     }
     listener = open;
     address = reachable(open.port());
-    links = new PeerLinks(started);
+    links = new PeerDialerRegistry(started);
     context = started;
     gate.open();
     own.info("listening", "address", address());
@@ -132,7 +149,7 @@ public final class GrpcTransport implements Transport {
 
   @Override
   public synchronized void openGroup(GroupId group) {
-    PeerContext started = started();
+    TransportContext started = started();
     if (!closed && started.groups.add(group)) {
       listening().health(group, false);
       dialled().refresh(group);
@@ -141,9 +158,9 @@ public final class GrpcTransport implements Transport {
     }
   }
 
-  private static void groupOpened(PeerContext started, GroupId group) {
+  private static void groupOpened(TransportContext started, GroupId group) {
     for (PeerStream stream : started.streams) {
-      if (stream instanceof PeerEndpoint endpoint) {
+      if (stream instanceof InboundPeerStream endpoint) {
         endpoint.groupOpened(group);
       }
     }
@@ -151,7 +168,7 @@ public final class GrpcTransport implements Transport {
 
   @Override
   public synchronized void closeGroup(GroupId group) {
-    PeerContext started = started();
+    TransportContext started = started();
     if (started.groups.remove(group)) {
       listening().health(group, false); // before its links go, so that nobody is sent here in vain
       started.streams.forEach(stream -> stream.groupClosed(group));
@@ -169,14 +186,14 @@ public final class GrpcTransport implements Transport {
   }
 
   private void seen(NodeId peer) {
-    PeerLinks known = links;
+    PeerDialerRegistry known = links;
     if (known != null) {
       known.seen(peer);
     }
   }
 
   private void getsSnapshots(NodeId peer) {
-    PeerLinks known = links;
+    PeerDialerRegistry known = links;
     if (known != null) {
       known.getsSnapshots(peer);
     }
@@ -184,14 +201,14 @@ public final class GrpcTransport implements Transport {
 
   @Override
   public boolean send(GroupId group, Peer to, Message message) {
-    PeerContext started = context;
+    TransportContext started = context;
     return started != null && started.send(group, to, message);
   }
 
   @Override
   public boolean isAnsweredBy(NodeId peer) {
     return started().groups.size() > 1
-        && dialled().control(peer).map(DialAttempt::isAnswered).orElse(false);
+        && dialled().control(peer).map(OutboundPeerStream::isAnswered).orElse(false);
   }
 
   @Override
@@ -201,7 +218,7 @@ public final class GrpcTransport implements Transport {
 
   @Override
   public boolean sendHostMessage(NodeId to, Payload word) {
-    PeerLinks known = links;
+    PeerDialerRegistry known = links;
     return known != null
         && known
             .control(to)
@@ -225,7 +242,7 @@ public final class GrpcTransport implements Transport {
 
   @Override
   public void reset(GroupId group, Peer peer, String reason) {
-    started().reset(group, peer, Bounds.text(reason));
+    started().reset(group, peer, InputBounds.text(reason));
   }
 
   @Override
@@ -277,16 +294,16 @@ public final class GrpcTransport implements Transport {
     return open;
   }
 
-  private PeerLinks dialled() {
-    PeerLinks known = links;
+  private PeerDialerRegistry dialled() {
+    PeerDialerRegistry known = links;
     if (known == null) {
       throw new IllegalStateException("the transport must be started first");
     }
     return known;
   }
 
-  private PeerContext started() {
-    PeerContext started = context;
+  private TransportContext started() {
+    TransportContext started = context;
     if (started == null) {
       throw new IllegalStateException("the transport must be started first");
     }
@@ -301,7 +318,7 @@ public final class GrpcTransport implements Transport {
       }
       closed = true;
     }
-    PeerContext started = context;
+    TransportContext started = context;
     if (started != null) {
       started.close();
       dialled().close();
@@ -424,22 +441,22 @@ public final class GrpcTransport implements Transport {
           tls != null || (authenticator == null && authorizer == null),
           "tls=null, and an authenticator or an authorizer is set: without TLS anybody may speak as a member, so set tls");
       problems.given("budget", budget, "give TransportBudget.defaults()");
-      Gate.rejectConflictingModes(Tls.contextOrNull(tls), plaintext, problems);
+      AccessControl.rejectConflictingModes(Tls.contextOrNull(tls), plaintext, problems);
       boolean loopbackOnly = tls == null && !plaintext;
       if (loopbackOnly) {
         LoopbackPolicy.check("listen", own, problems);
         LoopbackPolicy.check("advertise", advertised, problems);
       }
       problems.throwIfAny();
-      Gate gate =
+      AccessControl gate =
           loopbackOnly
-              ? Gate.loopbackOnly()
-              : new Gate(
+              ? AccessControl.loopbackOnly()
+              : new AccessControl(
                   Tls.contextOrNull(tls),
                   authenticator,
                   authorizer == null ? Authorizer.ALL_GROUPS : authorizer);
       TransportLimits limits = TransportLimits.defaults().with(controlBytes, entriesBytes, budget);
-      Scheduler timer = scheduler == null ? new Timer("bowline-grpc-timer") : scheduler;
+      Scheduler timer = scheduler == null ? new SystemScheduler("bowline-grpc-timer") : scheduler;
       return new GrpcTransport(Objects.requireNonNull(own), advertised, limits, gate, timer);
     }
   }

@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc;
 
+import io.bowline.raft.grpc.internal.net.InputBounds;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.MemberView;
@@ -93,7 +94,7 @@ public record Survey(List<Answer> answers) {
       return new Answer(
           address, host, "", there - Math.max(before, Math.min(there, System.currentTimeMillis())));
     } catch (IOException | IllegalArgumentException e) {
-      return new Answer(address, null, Bounds.text(e), 0);
+      return new Answer(address, null, InputBounds.text(e), 0);
     }
   }
 

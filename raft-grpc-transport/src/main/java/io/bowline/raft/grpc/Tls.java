@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc;
 
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.grpc.internal.tls.TlsContext;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClusterId;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; transports may share one instance.
  */
 public final class Tls {
-  private static final GuardedLog LOG = GuardedLog.of(Tls.class);
+  private static final GuardedLogger LOG = GuardedLogger.of(Tls.class);
 
   private final TlsContext context;
 

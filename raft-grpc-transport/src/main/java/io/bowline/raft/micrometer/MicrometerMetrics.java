@@ -127,7 +127,7 @@ public final class MicrometerMetrics implements RaftMetrics {
       AtomicLong value = new AtomicLong();
       keep(
           Gauge.builder(name, value, AtomicLong::get)
-              .description(Descriptions.of(name))
+              .description(MetricDescriptions.of(name))
               .tags(of)
               .strongReference(true)
               .register(registry));
@@ -152,7 +152,10 @@ public final class MicrometerMetrics implements RaftMetrics {
 
     private Counter counter(String name, Tags of) {
       return keep(
-          Counter.builder(name).description(Descriptions.of(name)).tags(of).register(registry));
+          Counter.builder(name)
+              .description(MetricDescriptions.of(name))
+              .tags(of)
+              .register(registry));
     }
 
     @Override
@@ -165,7 +168,7 @@ public final class MicrometerMetrics implements RaftMetrics {
     private Timer timer(String name) {
       return keep(
           Timer.builder(name)
-              .description(Descriptions.of(name))
+              .description(MetricDescriptions.of(name))
               .serviceLevelObjectives(BUCKETS)
               .tags(tags)
               .register(registry));

@@ -50,9 +50,9 @@ class AdminTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   @TempDir Path directory;
-  private final Authority authority = new Authority("ours");
+  private final TestCertificateAuthority authority = new TestCertificateAuthority("ours");
   private final List<AutoCloseable> open = new ArrayList<>();
-  private ThreeNodes group;
+  private ThreeNodeCluster group;
   private String leader;
 
   AdminTest() throws Exception {}
@@ -70,7 +70,7 @@ class AdminTest {
   @BeforeEach
   void start() throws RaftException {
     group =
-        new ThreeNodes(
+        new ThreeNodeCluster(
             directory,
             host -> host,
             (id, transport) ->
@@ -95,7 +95,7 @@ class AdminTest {
   }
 
   private static AdminRequest.Builder request() {
-    return AdminRequest.newBuilder().setGroup(ThreeNodes.GROUP.value());
+    return AdminRequest.newBuilder().setGroup(ThreeNodeCluster.GROUP.value());
   }
 
   private AdminOutcome outcome(GrpcAdmin admin, AdminRequest.Builder request) throws IOException {
@@ -241,13 +241,14 @@ class AdminTest {
     ClientTransport.Connection flood = floods.connect(leader, told);
     await().until(() -> told.opened);
 
-    flood.send(List.of(new ClientRequest.Greet(1, ThreeNodes.GROUP, PATIENCE.toNanos(), null)));
+    flood.send(
+        List.of(new ClientRequest.Greet(1, ThreeNodeCluster.GROUP, PATIENCE.toNanos(), null)));
     flood.send(
         LongStream.range(2, 102)
             .<ClientRequest>mapToObj(
                 id ->
                     new ClientRequest.OpenSession(
-                        id, ThreeNodes.GROUP, PATIENCE.toNanos(), new SessionKey(id, id)))
+                        id, ThreeNodeCluster.GROUP, PATIENCE.toNanos(), new SessionKey(id, id)))
             .toList());
 
     await()

@@ -108,7 +108,6 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage(packages[i])
-          .allowEmptyShould(true)
           .check(classes);
     }
   }

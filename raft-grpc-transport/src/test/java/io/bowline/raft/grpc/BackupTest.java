@@ -67,7 +67,8 @@ class BackupTest {
     return host;
   }
 
-  private GroupBuilder<String, Long> group(RaftHost host, LargeState state, String place) {
+  private GroupBuilder<String, Long> group(
+      RaftHost host, LargeSnapshotStateMachine state, String place) {
     return host.group(GROUP, state)
         .commands(Codec.utf8())
         .replies(Codec.int64())
@@ -76,7 +77,7 @@ class BackupTest {
 
   private RaftNode<String, Long> founded(RaftHost host) throws RaftException {
     RaftNode<String, Long> node =
-        group(host, new LargeState(STATE_BYTES), "old")
+        group(host, new LargeSnapshotStateMachine(STATE_BYTES), "old")
             .bootstrap(Membership.of(Member.voter(host.node(), host.address())));
     await().until(() -> node.propose("first").join() instanceof Outcome.Committed);
     return node;
@@ -125,7 +126,8 @@ class BackupTest {
           wish,
           new SecureRandom());
       RaftNode<String, Long> restored =
-          group(host("n1", old.address()), new LargeState(STATE_BYTES), "new").resume();
+          group(host("n1", old.address()), new LargeSnapshotStateMachine(STATE_BYTES), "new")
+              .resume();
 
       requireServesAndGrows(
           restored, old.address(), countAt.floorEntry(written.index()).getValue());
@@ -148,7 +150,7 @@ class BackupTest {
     try (RaftClient<String, Long> client = client(address)) {
       assertThat(client.submitAndWait("one")).extracting("reply").isEqualTo(count + 1);
       RaftHost second = host("n2", "127.0.0.1:0");
-      LargeState copy = new LargeState(STATE_BYTES);
+      LargeSnapshotStateMachine copy = new LargeSnapshotStateMachine(STATE_BYTES);
       group(second, copy, "second").join();
 
       assertThat(restored.admin().add(second.node(), second.address()).join())

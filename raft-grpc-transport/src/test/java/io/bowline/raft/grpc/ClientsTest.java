@@ -25,11 +25,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Clients that are many, or that ask where they cannot be served. */
 class ClientsTest {
   @TempDir Path directory;
-  private ThreeNodes group;
+  private ThreeNodeCluster group;
 
   @BeforeEach
   void open() throws RaftException {
-    group = new ThreeNodes(directory, host -> host);
+    group = new ThreeNodeCluster(directory, host -> host);
   }
 
   @AfterEach

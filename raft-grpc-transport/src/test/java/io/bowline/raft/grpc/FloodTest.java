@@ -5,6 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.ClientConnectionTest.Told;
+import io.bowline.raft.grpc.internal.limit.FrameRateLimiter;
+import io.bowline.raft.grpc.internal.limit.HealthCheckLimiter;
+import io.bowline.raft.grpc.internal.limit.ResourcePool;
+import io.bowline.raft.grpc.internal.wire.HelloValidator;
+import io.bowline.raft.grpc.internal.wire.Packet;
+import io.bowline.raft.grpc.internal.wire.PacketCodec;
+import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.grpc.proto.ClientBatch;
 import io.bowline.raft.grpc.proto.PeerBatch;
 import io.bowline.raft.model.ClientRequest;
@@ -42,10 +49,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class FloodTest {
   private static final String STRANGER = "127.0.0.66";
-  private static final String REQUESTS = Methods.CLIENT + "/" + Methods.REQUESTS;
+  private static final String REQUESTS = RpcMethods.CLIENT + "/" + RpcMethods.REQUESTS;
   private static final Duration SOON = Duration.ofSeconds(3);
 
-  private final Warnings warnings = new Warnings();
+  private final CapturedWarnings warnings = new CapturedWarnings();
   private final List<AutoCloseable> open = new ArrayList<>();
   private final GrpcClientTransport clients = GrpcClientTransport.plaintext();
   private TestHost node;
@@ -92,8 +99,8 @@ class FloodTest {
         .toList();
   }
 
-  private RawConnection stranger() throws IOException {
-    RawConnection connection = new RawConnection(STRANGER, node.transport.address());
+  private RawHttp2Connection stranger() throws IOException {
+    RawHttp2Connection connection = new RawHttp2Connection(STRANGER, node.transport.address());
     open.add(connection);
     return connection;
   }
@@ -104,12 +111,12 @@ class FloodTest {
 
   @Test
   void silentConnectionsAreFewAndEndAndSoDoSilentStreams() throws IOException {
-    RawConnection first = stranger();
-    RawConnection greeted = new RawConnection("127.0.0.67", node.transport.address());
+    RawHttp2Connection first = stranger();
+    RawHttp2Connection greeted = new RawHttp2Connection("127.0.0.67", node.transport.address());
     open.add(greeted);
     greeted.client();
     greeted.open(REQUESTS);
-    RawConnection last = first;
+    RawHttp2Connection last = first;
     for (int i = 0; i < 1_000; i++) {
       last = stranger();
     }
@@ -123,7 +130,7 @@ class FloodTest {
 
   @Test
   void tenThousandSilentStreamsBarTheirAddress() throws IOException {
-    RawConnection flood = stranger();
+    RawHttp2Connection flood = stranger();
     flood.client();
     for (int i = 0; i < 10_000; i++) {
       flood.open(REQUESTS);
@@ -137,7 +144,7 @@ class FloodTest {
 
   @Test
   void oneAddressLeavesAQuarterOfTheStreams() throws IOException {
-    RawConnection flood = stranger();
+    RawHttp2Connection flood = stranger();
     for (int i = 0; i < 3_000; i++) {
       flood.client();
     }
@@ -149,11 +156,11 @@ class FloodTest {
   @Test
   void oneAddressHasAQuarterOfTheConnections() throws IOException {
     for (int i = 0; i < 256; i++) {
-      RawConnection one = stranger();
+      RawHttp2Connection one = stranger();
       one.client();
       one.expect("n1");
     }
-    RawConnection more = stranger();
+    RawHttp2Connection more = stranger();
     more.client();
 
     assertThat(more.isClosedWithin(SOON)).isTrue();
@@ -189,7 +196,7 @@ class FloodTest {
 
   @Test
   void moreOpeningsOfSessionsThanMayWaitBarTheirAddress() throws IOException {
-    RawConnection flood = stranger();
+    RawHttp2Connection flood = stranger();
     ClientBatch.Builder batch = ClientBatch.newBuilder();
     for (int id = 1; id <= 250; id++) {
       batch
@@ -209,10 +216,10 @@ class FloodTest {
 
   @Test
   void framesThatCarryNothingEndTheConnection() throws IOException {
-    RawConnection flood = stranger();
+    RawHttp2Connection flood = stranger();
     flood.client();
     for (int i = 0; i < 5_000; i++) {
-      flood.frame(RawConnection.SETTINGS, 0, 0, new byte[0]);
+      flood.frame(RawHttp2Connection.SETTINGS, 0, 0, new byte[0]);
     }
 
     awaitWarning("frames that carry nothing");
@@ -220,7 +227,7 @@ class FloodTest {
 
   @Test
   void streamsThatAreResetAtOnceEndTheConnection() throws IOException {
-    RawConnection flood = stranger();
+    RawHttp2Connection flood = stranger();
     flood.client();
     for (int i = 0; i < 5_000; i++) {
       flood.frame(3, 0, flood.open(REQUESTS), new byte[] {0, 0, 0, 8});
@@ -230,18 +237,21 @@ class FloodTest {
   }
 
   /** Of a message of 60 MiB so many frames. */
-  private static void begin(RawConnection on, int stream, int frames) {
+  private static void begin(RawHttp2Connection on, int stream, int frames) {
     on.frame(
-        FrameMeter.DATA, 0, stream, ByteBuffer.allocate(5).put((byte) 0).putInt(60 << 20).array());
+        FrameRateLimiter.DATA,
+        0,
+        stream,
+        ByteBuffer.allocate(5).put((byte) 0).putInt(60 << 20).array());
     byte[] part = new byte[16_384];
     for (int i = 0; i < frames; i++) {
-      on.frame(FrameMeter.DATA, 0, stream, part);
+      on.frame(FrameRateLimiter.DATA, 0, stream, part);
     }
   }
 
   @Test
   void beforeAHelloLittleIsRead() throws IOException {
-    RawConnection flood = stranger();
+    RawHttp2Connection flood = stranger();
     begin(flood, flood.open(REQUESTS), 8);
 
     awaitWarning("over 64 KiB before a hello");
@@ -249,7 +259,7 @@ class FloodTest {
 
   @Test
   void messagesThatNeverEndAreBoundedInSum() throws Exception {
-    RawConnection flood = stranger();
+    RawHttp2Connection flood = stranger();
     ResourcePool pool = node.transport.admission().clients;
     CompletableFuture<Void> sent =
         CompletableFuture.runAsync(
@@ -298,13 +308,13 @@ class FloodTest {
 
   @Test
   void nothingIsInflatedAndGrpcLogsThroughUs() throws IOException {
-    RawConnection flood = stranger();
+    RawHttp2Connection flood = stranger();
     flood.client();
     int zipped = flood.open(REQUESTS, "grpc-encoding", "gzip");
-    flood.frame(FrameMeter.DATA, 0, zipped, new byte[] {1, 0, 0, 0, 1, 0});
+    flood.frame(FrameRateLimiter.DATA, 0, zipped, new byte[] {1, 0, 0, 0, 1, 0});
     flood.expect("gzip");
     for (int i = 0; i < 100; i++) {
-      flood.frame(FrameMeter.DATA, 0, flood.client(), new byte[] {0, 127, -1, -1, -1});
+      flood.frame(FrameRateLimiter.DATA, 0, flood.client(), new byte[] {0, 127, -1, -1, -1});
     }
 
     awaitWarning("gRPC", "exceeds maximum size");
@@ -313,11 +323,11 @@ class FloodTest {
 
   @Test
   void watchesOfHealthAreBounded() throws IOException {
-    RawConnection flood = stranger();
-    for (int i = 0; i <= HealthGuard.MOST_WATCHES; i++) {
+    RawHttp2Connection flood = stranger();
+    for (int i = 0; i <= HealthCheckLimiter.MOST_WATCHES; i++) {
       int stream = flood.open("grpc.health.v1.Health/Watch");
       flood.send(stream, HealthCheckRequest.newBuilder().setService("g" + i).build());
-      flood.frame(FrameMeter.DATA, 1, stream, new byte[0]);
+      flood.frame(FrameRateLimiter.DATA, 1, stream, new byte[0]);
     }
 
     awaitWarning("there are 1024 watches");
@@ -325,13 +335,15 @@ class FloodTest {
 
   @Test
   void hellosForGroupsWithoutEndBarTheirAddress() throws IOException {
-    RawConnection flood = stranger();
-    int stream = flood.open(Methods.PEER + "/Control");
+    RawHttp2Connection flood = stranger();
+    int stream = flood.open(RpcMethods.PEER + "/Control");
     send(
         flood,
         stream,
         new Packet.NodeHello(
-            Handshake.PROTOCOL, new LocalNode(TestHost.CLUSTER, NodeId.of("n9"), 1, 1 << 20), 1));
+            HelloValidator.PROTOCOL,
+            new LocalNode(TestHost.CLUSTER, NodeId.of("n9"), 1, 1 << 20),
+            1));
     for (int i = 1; i < 5_000; i++) {
       send(
           flood,
@@ -343,7 +355,7 @@ class FloodTest {
     awaitWarning("groups that are not served here", "barred");
   }
 
-  private static void send(RawConnection on, int stream, Packet packet) {
+  private static void send(RawHttp2Connection on, int stream, Packet packet) {
     on.send(stream, PeerBatch.newBuilder().addPackets(PacketCodec.encode(packet)).build());
   }
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.AfterEach;
 
 /** The transport that ships keeps the rules of the kit. */
 class GrpcTransportConformanceTest extends TransportConformance {
-  private final Warnings warnings = new Warnings();
+  private final CapturedWarnings warnings = new CapturedWarnings();
 
   @AfterEach
   void stopListening() {

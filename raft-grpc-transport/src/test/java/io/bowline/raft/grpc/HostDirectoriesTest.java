@@ -221,7 +221,8 @@ class HostDirectoriesTest {
   void aDirectoryThatHangsHoldsUpNoOther() throws ClassNotFoundException {
     CompletableFuture<String> released = new CompletableFuture<>();
     beforeBadForce = released::join;
-    try (Warnings warnings = new Warnings(Class.forName("io.bowline.raft.runtime.NodeObserver"))) {
+    try (CapturedWarnings warnings =
+        new CapturedWarnings(Class.forName("io.bowline.raft.runtime.observe.NodeObserver"))) {
       RaftHost first = hosts.get(0);
       // n1 cannot write the ballot of the next term, and so answers no heartbeat
       BAD.stream()

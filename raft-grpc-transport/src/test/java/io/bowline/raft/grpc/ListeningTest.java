@@ -128,7 +128,7 @@ class ListeningTest {
 
   @Test
   void aMembersAddressThatIsNoneIsWarnedOfAndTheOthersAreDialled() throws IOException {
-    try (Warnings warnings = new Warnings();
+    try (CapturedWarnings warnings = new CapturedWarnings();
         TestHost host = TestHost.start("n1").serve();
         TestHost other = TestHost.start("n3").serve()) {
       host.transport.peers(

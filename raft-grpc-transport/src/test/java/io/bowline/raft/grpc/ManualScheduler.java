@@ -2,6 +2,8 @@ package io.bowline.raft.grpc;
 
 import static io.bowline.raft.grpc.Polling.await;
 
+import io.bowline.raft.grpc.internal.net.Scheduler;
+import io.bowline.raft.grpc.internal.net.SystemScheduler;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.PriorityQueue;
@@ -10,12 +12,12 @@ import java.util.concurrent.Callable;
 /**
  * A scheduler whose clock moves only when the test advances it. Due tasks run on its own thread.
  */
-final class ManualScheduler implements Scheduler {
+public final class ManualScheduler implements Scheduler {
   private static final Duration STEP = Duration.ofMillis(20);
 
   private record Task(long dueNanos, long sequence, Runnable action) {}
 
-  private final Timer executor = new Timer("manual-scheduler");
+  private final SystemScheduler executor = new SystemScheduler("manual-scheduler");
   private final PriorityQueue<Task> pending =
       new PriorityQueue<>(
           Comparator.comparingLong(Task::dueNanos).thenComparingLong(Task::sequence));
@@ -41,7 +43,7 @@ final class ManualScheduler implements Scheduler {
   }
 
   /** Advances in small steps, so that real sockets make progress in between. */
-  void advanceUntil(Callable<Boolean> condition) {
+  public void advanceUntil(Callable<Boolean> condition) {
     await()
         .pollInterval(Duration.ofMillis(2))
         .until(
@@ -51,7 +53,7 @@ final class ManualScheduler implements Scheduler {
             });
   }
 
-  void advanceGradually(Duration duration) {
+  public void advanceGradually(Duration duration) {
     long endNanos = nanoTime() + duration.toNanos();
     advanceUntil(() -> nanoTime() >= endNanos);
   }

@@ -55,17 +55,23 @@ class ManyGroupsTest {
           "NodeRuntime",
           "NodeLoop",
           "RaftCore",
-          "DiskWriter",
+          "LogWriter",
           "ApplyPipeline",
           "SessionTable",
           "TailCache",
           "SegmentedLog",
-          "BallotFile",
-          "StreamLink",
-          "PeerLink",
+          "TermVoteFile",
+          "GroupStreamBinding",
+          "PeerDialer",
           "PeerStream");
   private static final List<String> OF_A_CLIENT =
-      List.of("RaftClient", "ClientLoop", "Conversation", "Route", "Link", "GrpcClientConnection");
+      List.of(
+          "RaftClient",
+          "ClientLoop",
+          "RequestDispatcher",
+          "ConnectionRouter",
+          "NodeConnection",
+          "GrpcClientConnection");
   private static final RaftConfig CONFIG =
       RaftConfig.builder()
           .heartbeatInterval(Duration.ofMillis(20))
@@ -188,10 +194,10 @@ class ManyGroupsTest {
   }
 
   private void comeAndGo(int groups) throws Exception {
-    Map<String, Long> ofOthers = LivingObjects.of(OF_A_GROUP); // other tests of this process
+    Map<String, Long> ofOthers = LiveResourceCounts.of(OF_A_GROUP); // other tests of this process
     live(GroupId.of("first")); // whatever hosts make once is made by now
-    int threads = LivingObjects.threads();
-    long files = LivingObjects.files();
+    int threads = LiveResourceCounts.threads();
+    long files = LiveResourceCounts.files();
 
     for (int i = 0; i < groups; i++) {
       live(GroupId.of("g" + i));
@@ -201,14 +207,15 @@ class ManyGroupsTest {
     await()
         .atMost(Duration.ofSeconds(20))
         .untilAsserted(() -> assertThat(moreThan(ofOthers, OF_A_GROUP)).isEmpty());
-    assertThat(LivingObjects.filesUnder(directory)).isZero();
-    assertThat(LivingObjects.files()).isLessThanOrEqualTo(files + 8);
-    assertThat(LivingObjects.threads()).isLessThanOrEqualTo(threads + 16); // of all their stages
+    assertThat(LiveResourceCounts.filesUnder(directory)).isZero();
+    assertThat(LiveResourceCounts.files()).isLessThanOrEqualTo(files + 8);
+    assertThat(LiveResourceCounts.threads())
+        .isLessThanOrEqualTo(threads + 16); // of all their stages
     assertNoHealthEntry("g0");
   }
 
   private static Map<String, Long> moreThan(Map<String, Long> before, List<String> names) {
-    Map<String, Long> now = LivingObjects.of(names);
+    Map<String, Long> now = LiveResourceCounts.of(names);
     now.entrySet().removeIf(one -> one.getValue() <= before.getOrDefault(one.getKey(), 0L));
     return now;
   }
@@ -232,11 +239,11 @@ class ManyGroupsTest {
   @Tag("long")
   void nothingOfManyClosedClientsIsLeft() throws Exception {
     GroupId group = GroupId.of("served");
-    Map<String, Long> ofOthers = LivingObjects.of(OF_A_CLIENT);
+    Map<String, Long> ofOthers = LiveResourceCounts.of(OF_A_CLIENT);
     leader(open(group));
     GrpcClientTransport transport = GrpcClientTransport.plaintext();
     ask(group, transport).close();
-    int threads = LivingObjects.threads();
+    int threads = LiveResourceCounts.threads();
 
     for (int i = 0; i < 2_000; i++) {
       ask(group, transport).close();
@@ -244,7 +251,7 @@ class ManyGroupsTest {
     await()
         .atMost(Duration.ofSeconds(20))
         .untilAsserted(() -> assertThat(moreThan(ofOthers, OF_A_CLIENT)).isEmpty());
-    assertThat(LivingObjects.threads()).isLessThanOrEqualTo(threads + 4);
+    assertThat(LiveResourceCounts.threads()).isLessThanOrEqualTo(threads + 4);
 
     transport.close();
   }

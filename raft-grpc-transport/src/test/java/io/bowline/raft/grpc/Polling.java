@@ -5,11 +5,11 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
 /** Awaitility with short polls. */
-final class Polling {
+public final class Polling {
   private Polling() {}
 
   /** Starts a wait that checks its condition immediately instead of after 100 ms. */
-  static ConditionFactory await() {
+  public static ConditionFactory await() {
     return Awaitility.await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(10));
   }
 }

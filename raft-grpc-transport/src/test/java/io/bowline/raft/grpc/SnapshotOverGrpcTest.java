@@ -41,7 +41,7 @@ class SnapshotOverGrpcTest {
   private final Map<String, String> addresses = new LinkedHashMap<>();
   private final Map<String, RaftHost> hosts = new LinkedHashMap<>();
   private final Map<String, RaftNode<String, Long>> nodes = new LinkedHashMap<>();
-  private final Map<String, LargeState> machines = new LinkedHashMap<>();
+  private final Map<String, LargeSnapshotStateMachine> machines = new LinkedHashMap<>();
 
   private void listen(String id) throws Exception {
     String address = addresses.getOrDefault(id, "127.0.0.1:0");
@@ -56,7 +56,7 @@ class SnapshotOverGrpcTest {
   }
 
   private GroupBuilder<String, Long> group(String id) {
-    LargeState machine = new LargeState(STATE_BYTES);
+    LargeSnapshotStateMachine machine = new LargeSnapshotStateMachine(STATE_BYTES);
     machines.put(id, machine);
     return Objects.requireNonNull(hosts.get(id))
         .group(GroupId.of("g"), machine)

@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc;
 
+import io.bowline.raft.grpc.internal.net.Scheduler;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
@@ -31,31 +32,31 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A host of which only the transport is real: it writes down what it is told. */
-final class TestHost implements TransportHandler, AutoCloseable {
-  static final GroupId GROUP = GroupId.of("main");
-  static final ClusterId CLUSTER = ClusterId.of("test");
-  static final int MAX_MESSAGE_BYTES = 4 << 20;
+public final class TestHost implements TransportHandler, AutoCloseable {
+  public static final GroupId GROUP = GroupId.of("main");
+  public static final ClusterId CLUSTER = ClusterId.of("test");
+  public static final int MAX_MESSAGE_BYTES = 4 << 20;
 
-  record Received(GroupId group, Peer from, Message message) {}
+  public record Received(GroupId group, Peer from, Message message) {}
 
-  record Connected(GroupLink link, DirectoryState directory) {}
+  public record Connected(GroupLink link, DirectoryState directory) {}
 
-  record Gone(GroupId group, NodeId peer, long connection, int receivedBefore) {}
+  public record Gone(GroupId group, NodeId peer, long connection, int receivedBefore) {}
 
-  final NodeId id;
-  final GrpcTransport transport;
-  final Queue<Received> received = new ConcurrentLinkedQueue<>();
-  final Queue<Connected> connected = new ConcurrentLinkedQueue<>();
-  final Queue<GroupLink> opened = new ConcurrentLinkedQueue<>();
-  final Queue<GroupLink> closed = new ConcurrentLinkedQueue<>();
-  final Queue<Gone> gone = new ConcurrentLinkedQueue<>();
+  public final NodeId id;
+  public final GrpcTransport transport;
+  public final Queue<Received> received = new ConcurrentLinkedQueue<>();
+  public final Queue<Connected> connected = new ConcurrentLinkedQueue<>();
+  public final Queue<GroupLink> opened = new ConcurrentLinkedQueue<>();
+  public final Queue<GroupLink> closed = new ConcurrentLinkedQueue<>();
+  public final Queue<Gone> gone = new ConcurrentLinkedQueue<>();
   private final Map<GroupId, DirectoryState> directories = new ConcurrentHashMap<>();
   private final Map<GroupLink, DirectoryState> heard = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
   final AtomicLong requests = new AtomicLong();
   private final Queue<Runnable> held = new ConcurrentLinkedQueue<>();
   volatile boolean holdAnswers;
-  volatile Function<DirectoryState, @Nullable String> judge = directory -> null;
+  public volatile Function<DirectoryState, @Nullable String> judge = directory -> null;
   volatile Function<ClientRequest, ClientReply> answer =
       request -> new ClientReply.Unknown(request.id(), "nobody answers here");
 
@@ -64,24 +65,24 @@ final class TestHost implements TransportHandler, AutoCloseable {
     this.transport = transport;
   }
 
-  static TestHost start(String id) throws IOException {
+  public static TestHost start(String id) throws IOException {
     return start(id, "127.0.0.1:0", CLUSTER, MAX_MESSAGE_BYTES);
   }
 
-  static TestHost start(String id, Scheduler scheduler) throws IOException {
+  public static TestHost start(String id, Scheduler scheduler) throws IOException {
     return start(
         GrpcTransport.builder().plaintext().listen("127.0.0.1:0").scheduler(scheduler),
         new LocalNode(CLUSTER, NodeId.of(id), 1, MAX_MESSAGE_BYTES));
   }
 
-  static TestHost start(String id, String listen, ClusterId cluster, int maxMessageBytes)
+  public static TestHost start(String id, String listen, ClusterId cluster, int maxMessageBytes)
       throws IOException {
     return start(
         GrpcTransport.builder().plaintext().listen(listen),
         new LocalNode(cluster, NodeId.of(id), 1, maxMessageBytes));
   }
 
-  static TestHost start(GrpcTransport.Builder builder, LocalNode local) throws IOException {
+  public static TestHost start(GrpcTransport.Builder builder, LocalNode local) throws IOException {
     TestHost host = new TestHost(local.node(), builder.build());
     try {
       host.transport.start(local, host);
@@ -103,7 +104,7 @@ final class TestHost implements TransportHandler, AutoCloseable {
         "here");
   }
 
-  static EntryBatch entries(long first, long term, int count, int bytes) {
+  public static EntryBatch entries(long first, long term, int count, int bytes) {
     EntryBatch.Builder builder =
         EntryBatch.builder(new EntryId(first, term), count, (long) count * bytes, 99);
     for (int i = 0; i < count; i++) {
@@ -112,28 +113,28 @@ final class TestHost implements TransportHandler, AutoCloseable {
     return builder.build();
   }
 
-  static byte[] bytes(EntryBatch batch) {
+  public static byte[] bytes(EntryBatch batch) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     batch.writeTo(out::write);
     return out.toByteArray();
   }
 
-  TestHost serve() {
+  public TestHost serve() {
     return serve(GROUP, 1);
   }
 
-  TestHost serve(GroupId group, long start) {
+  public TestHost serve(GroupId group, long start) {
     directories.put(group, directory(id.value(), start));
     transport.openGroup(group);
     return this;
   }
 
-  Peer peer(GroupId group) {
+  public Peer peer(GroupId group) {
     DirectoryState own = directories.getOrDefault(group, directory(id.value(), 1));
     return new Peer(id, own.incarnation());
   }
 
-  TestHost knows(TestHost... others) {
+  public TestHost knows(TestHost... others) {
     Map<NodeId, List<String>> addresses = new ConcurrentHashMap<>();
     for (TestHost other : others) {
       addresses.put(other.id, List.of(other.transport.address()));
@@ -142,11 +143,11 @@ final class TestHost implements TransportHandler, AutoCloseable {
     return this;
   }
 
-  boolean send(TestHost to, Message message) {
+  public boolean send(TestHost to, Message message) {
     return transport.send(GROUP, to.peer(GROUP), message);
   }
 
-  List<Message> messages() {
+  public List<Message> messages() {
     return received.stream().map(Received::message).toList();
   }
 

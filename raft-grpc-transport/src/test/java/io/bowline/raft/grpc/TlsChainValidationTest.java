@@ -3,7 +3,7 @@ package io.bowline.raft.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.bowline.raft.grpc.Authority.Held;
+import io.bowline.raft.grpc.TestCertificateAuthority.Held;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import javax.net.ssl.SSLContext;
@@ -31,8 +31,8 @@ class TlsChainValidationTest {
   }
 
   @TempDir Path directory;
-  private final Authority root = new Authority("root");
-  private final Warnings warnings = new Warnings(Tls.class);
+  private final TestCertificateAuthority root = new TestCertificateAuthority("root");
+  private final CapturedWarnings warnings = new CapturedWarnings(Tls.class);
 
   TlsChainValidationTest() throws Exception {}
 
@@ -80,7 +80,7 @@ class TlsChainValidationTest {
 
   @Test
   void clientWithSeparateCaCanRenew() throws Exception {
-    Authority clientCa = new Authority("clients");
+    TestCertificateAuthority clientCa = new TestCertificateAuthority("clients");
     Tls tls = clientCa.issue(directory, CLIENT).trusting(root).tls();
 
     clientCa.issue(directory, "EC", -1, 60, CLIENT);
@@ -91,7 +91,7 @@ class TlsChainValidationTest {
 
   @Test
   void pinnedCertificateIsValidOnlyForItsOwnIdentity() throws Exception {
-    Authority pinned = root.subordinate("shop", -1, 30, CLIENT);
+    TestCertificateAuthority pinned = root.subordinate("shop", -1, 30, CLIENT);
 
     assertThat(pinned.asLeaf(directory).trusting(pinned).tls().context().problems()).isEmpty();
     assertThat(leafOnly(pinned.issue(directory, NODE)).tls().context().problems())
@@ -99,7 +99,7 @@ class TlsChainValidationTest {
         .asString()
         .contains("an issuer carries a Bowline identity");
     assertThat(
-            new Authority("other")
+            new TestCertificateAuthority("other")
                 .issueLookalike(directory, pinned, NODE)
                 .tls()
                 .context()
@@ -127,8 +127,8 @@ class TlsChainValidationTest {
 
   private Held issueWith(Defect defect) throws Exception {
     return switch (defect) {
-      case UNKNOWN_CA -> issueBy(new Authority("other"));
-      case WRONG_CA_FILE -> issueBy(root).trusting(new Authority("other"));
+      case UNKNOWN_CA -> issueBy(new TestCertificateAuthority("other"));
+      case WRONG_CA_FILE -> issueBy(root).trusting(new TestCertificateAuthority("other"));
       case MISSING_INTERMEDIATE -> leafOnly(issueBy(root.subordinate("intermediate", -1, 50)));
       case EXPIRED_INTERMEDIATE -> issueBy(root.subordinate("intermediate", -9, -1));
       case SERVER_AUTH_ONLY ->
@@ -141,7 +141,7 @@ class TlsChainValidationTest {
     };
   }
 
-  private Held issueBy(Authority issuer) throws Exception {
+  private Held issueBy(TestCertificateAuthority issuer) throws Exception {
     return issuer.issue(directory, NODE).trusting(root);
   }
 

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.grpc.Authority.Held;
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.grpc.TestCertificateAuthority.Held;
+import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.LocalNode;
@@ -24,7 +25,7 @@ class TlsFilesTest {
   private static final String N1 = "bowline://test/node/n1";
 
   @TempDir Path directory;
-  private final Authority authority = new Authority("ours");
+  private final TestCertificateAuthority authority = new TestCertificateAuthority("ours");
 
   TlsFilesTest() throws Exception {}
 
@@ -82,7 +83,7 @@ class TlsFilesTest {
   @Test
   void newFilesAreTakenOnlyIfTheyFitHoldAndNameTheSameHolder() throws Exception {
     Tls tls = authority.issue(directory, "EC", -95, 5, N1).trusting(authority).tls();
-    try (Warnings warnings = new Warnings(Tls.class)) {
+    try (CapturedWarnings warnings = new CapturedWarnings(Tls.class)) {
       Runnable unwatch = tls.context().watch();
       try {
         await().until(() -> !warnings.of("renew the certificate", "node 'n1'").isEmpty());
@@ -103,8 +104,9 @@ class TlsFilesTest {
   @Test
   void aStrangerWhoChoosesItsWordsGetsTenLinesAMinute() {
     AtomicLong now = new AtomicLong();
-    RepeatedWarnings bounded = new RepeatedWarnings(GuardedLog.of(TlsFilesTest.class), now::get);
-    try (Warnings warnings = new Warnings(TlsFilesTest.class)) {
+    ThrottledWarnings bounded =
+        new ThrottledWarnings(GuardedLogger.of(TlsFilesTest.class), now::get);
+    try (CapturedWarnings warnings = new CapturedWarnings(TlsFilesTest.class)) {
       IntStream.range(0, 1_000).forEach(i -> bounded.warnInSum("refused", "name " + i / 2));
       assertThat(warnings.of("refused")).hasSize(10);
 

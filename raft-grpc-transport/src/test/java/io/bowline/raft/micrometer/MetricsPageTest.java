@@ -37,7 +37,7 @@ class MetricsPageTest {
               sources
                   .filter(Files::isRegularFile)
                   .flatMap(file -> found("\"(bowline\\.[a-z.]+)\"", file)))
-          .hasSameElementsAs(Descriptions.BY_NAME.keySet());
+          .hasSameElementsAs(MetricDescriptions.BY_NAME.keySet());
     }
   }
 
@@ -46,8 +46,8 @@ class MetricsPageTest {
     List<String> rows =
         found("(?m)^\\| (`bowline\\.[a-z.]+` .*) \\|$", OPERATIONS.resolve("metrics.md")).toList();
 
-    assertThat(rows).hasSameSizeAs(Descriptions.BY_NAME.keySet());
-    Descriptions.BY_NAME.forEach(
+    assertThat(rows).hasSameSizeAs(MetricDescriptions.BY_NAME.keySet());
+    MetricDescriptions.BY_NAME.forEach(
         (name, text) ->
             assertThat(rows)
                 .anyMatch(row -> row.startsWith("`" + name + "`") && row.endsWith(text)));

@@ -139,7 +139,7 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
       S initial,
       BiFunction<? super S, ? super C, ? extends S> change,
       Answer<? super S, ? super C, ? extends R> answer) {
-    return explainedBy(new SmallModel<S, C, R>(initial, change, answer));
+    return explainedBy(new SingleValueModel<S, C, R>(initial, change, answer));
   }
 
   /**

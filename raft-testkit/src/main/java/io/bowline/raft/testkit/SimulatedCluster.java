@@ -8,15 +8,15 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.SnapshotOutcome;
-import io.bowline.raft.testkit.checks.NamedMembers;
-import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
 import io.bowline.raft.testkit.checks.SnapshotRoundTrip;
-import io.bowline.raft.testkit.checks.Wish;
+import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
-import io.bowline.raft.testkit.cluster.Errand;
 import io.bowline.raft.testkit.cluster.LivenessBound;
 import io.bowline.raft.testkit.cluster.NodeSettings;
+import io.bowline.raft.testkit.cluster.OperatorRequest;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.faults.Fault;
 import io.bowline.raft.testkit.simulation.Names;
@@ -122,7 +122,7 @@ public final class SimulatedCluster {
     cluster.history().limit(0); // the client asks for nothing of itself
     running = cluster;
     cluster.start();
-    return new SimulatedService<>(this, (Service<C, R>) cluster.service(), null);
+    return new SimulatedService<>(this, (ServiceRunContext<C, R>) cluster.service(), null);
   }
 
   /** The names of all nodes, whether they run or not. */
@@ -151,7 +151,7 @@ public final class SimulatedCluster {
 
   /** The newest membership that is committed; time passes until the group is founded. */
   public Membership membership() {
-    NamedMembers members = cluster().protocol().members();
+    MemberIncarnations members = cluster().protocol().members();
     await("found the group", () -> members.committed() != null);
     return Objects.requireNonNull(members.committed());
   }
@@ -179,16 +179,17 @@ public final class SimulatedCluster {
     return outcome(begin(changes));
   }
 
-  Errand begin(MemberChange... changes) {
+  OperatorRequest begin(MemberChange... changes) {
     leader();
-    List<NamedMembers.Committed> history = cluster().protocol().members().history();
-    NamedMembers.Committed read = history.get(history.size() - 1);
-    Wish wish =
-        new Wish(List.of(changes), read.membership(), read.index(), false, simulation.now());
+    List<MemberIncarnations.Committed> history = cluster().protocol().members().history();
+    MemberIncarnations.Committed read = history.get(history.size() - 1);
+    RequestedMembershipChange wish =
+        new RequestedMembershipChange(
+            List.of(changes), read.membership(), read.index(), false, simulation.now());
     return cluster().operators().ask(wish, Duration.ofSeconds(10));
   }
 
-  MembershipOutcome outcome(Errand errand) {
+  MembershipOutcome outcome(OperatorRequest errand) {
     await("answer " + errand.wish(), errand::isEnded);
     return Objects.requireNonNull(errand.outcome());
   }

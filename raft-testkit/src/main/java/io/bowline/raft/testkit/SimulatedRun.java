@@ -4,19 +4,19 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Member.Role;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
-import io.bowline.raft.testkit.checks.History;
-import io.bowline.raft.testkit.checks.Majorities;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.ProtocolChecks;
-import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
 import io.bowline.raft.testkit.checks.SnapshotRoundTrip;
-import io.bowline.raft.testkit.cluster.AtRest;
+import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
-import io.bowline.raft.testkit.cluster.Errand;
+import io.bowline.raft.testkit.cluster.IdleResourceChecks;
+import io.bowline.raft.testkit.cluster.LeadershipTransferOperator;
 import io.bowline.raft.testkit.cluster.LivenessBound;
-import io.bowline.raft.testkit.cluster.NodeMark;
+import io.bowline.raft.testkit.cluster.NodeCoverage;
+import io.bowline.raft.testkit.cluster.OperatorRequest;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
-import io.bowline.raft.testkit.cluster.Transfers;
 import io.bowline.raft.testkit.faults.Nemesis;
 import io.bowline.raft.testkit.groups.ManyGroupsRun;
 import io.bowline.raft.testkit.groups.RestoredHostRun;
@@ -185,13 +185,13 @@ public final class SimulatedRun {
     if (simulation.random("black box").nextInt(ONE_IN) == 0) {
       cluster.service().checkHistory();
     }
-    new AtRest(simulation, cluster).check(core());
+    new IdleResourceChecks(simulation, cluster).check(core());
   }
 
   /** Everything has come to rest: what must hold then, by the application's own word. */
   private <C, R> void checkEnd(Application<C, R> application) {
     @SuppressWarnings("unchecked") // the cluster was made with it
-    Service<C, R> service = (Service<C, R>) cluster.service();
+    ServiceRunContext<C, R> service = (ServiceRunContext<C, R>) cluster.service();
     RunEnd<C, R> end = new RunEnd<>(service.calls(), service.replicas(core()), nemesis.schedule());
     try {
       application.checkEnd(end);
@@ -230,7 +230,7 @@ public final class SimulatedRun {
       List<Integer> some = dispensable();
       broken.add(some.get(random.nextInt(some.size())));
     } while (!dispensable().isEmpty() && random.nextBoolean());
-    simulation.marks().hit(NodeMark.HEALED_A_CORE);
+    simulation.marks().hit(NodeCoverage.HEALED_A_CORE);
     cluster.heal(slot -> !broken.contains(slot), random);
   }
 
@@ -269,7 +269,7 @@ public final class SimulatedRun {
 
   /** What was healed serves again, then calls end and nodes catch up, each within the bound. */
   private void settle() {
-    Service<?, ?> neighbour = cluster.neighbour();
+    ServiceRunContext<?, ?> neighbour = cluster.neighbour();
     serveAgain(cluster.history(), "serve");
     if (neighbour != null) {
       serveAgain(neighbour.history(), "serve beside it");
@@ -299,7 +299,7 @@ public final class SimulatedRun {
       return;
     }
     List<Integer> voters =
-        Majorities.incoming(members).stream()
+        ReferenceQuorum.incoming(members).stream()
             .filter(cluster.protocol().foundings()::isThere) // its machine may be a learner by now
             .map(voter -> cluster.slot(voter.id()))
             .filter(core()::contains)
@@ -307,7 +307,7 @@ public final class SimulatedRun {
     int successor = voters.get(random.nextInt(voters.size()));
     // messages that were on their way for long may spoil an attempt
     for (int attempt = 0; attempt < TRANSFERS && cluster.leaderSlot() != successor; attempt++) {
-      Transfers.Transfer asked =
+      LeadershipTransferOperator.Transfer asked =
           cluster.operators().transfers().ask(cluster.leaderSlot(), cluster.id(successor));
       await("answer " + asked, () -> asked == null || asked.isEnded());
       if (cluster.leaderSlot() != successor) {
@@ -337,7 +337,7 @@ public final class SimulatedRun {
 
   /** Whatever was begun and given up before, the next wish is done, and needs nobody's write. */
   private void changeAtRest() {
-    Errand errand = cluster.operators().askAnything(simulation.random("last wish"));
+    OperatorRequest errand = cluster.operators().askAnything(simulation.random("last wish"));
     if (errand == null) {
       return;
     }
@@ -348,13 +348,13 @@ public final class SimulatedRun {
     await("rest behind " + errand.wish(), () -> changesAreOver() && isAtRest());
   }
 
-  private void serveAgain(History<?, ?> history, String what) {
+  private void serveAgain(CheckedCallHistory<?, ?> history, String what) {
     history.countFromNow();
     await(what, () -> history.isEnded() || history.counted() >= FRESH_CALLS);
   }
 
   private boolean neighbourIsAtRest() {
-    Service<?, ?> neighbour = cluster.neighbour();
+    ServiceRunContext<?, ?> neighbour = cluster.neighbour();
     if (neighbour == null) {
       return true;
     }

@@ -5,9 +5,9 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
-import io.bowline.raft.testkit.checks.Call;
-import io.bowline.raft.testkit.checks.History;
-import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
+import io.bowline.raft.testkit.checks.RecordedCall;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
 import io.bowline.raft.testkit.cluster.ClientSettings;
 import io.bowline.raft.testkit.cluster.ServedGroup;
 import io.bowline.raft.testkit.cluster.SimulatedClient;
@@ -39,10 +39,11 @@ public final class SimulatedService<C, R> {
       BiFunction<C, ReadMode, CompletableFuture<Outcome<R>>> queries) {}
 
   private final SimulatedCluster cluster;
-  private final Service<C, R> service;
+  private final ServiceRunContext<C, R> service;
   private final @Nullable NodeId asked;
 
-  SimulatedService(SimulatedCluster cluster, Service<C, R> service, @Nullable NodeId asked) {
+  SimulatedService(
+      SimulatedCluster cluster, ServiceRunContext<C, R> service, @Nullable NodeId asked) {
     this.cluster = cluster;
     this.service = service;
     this.asked = asked;
@@ -129,14 +130,14 @@ public final class SimulatedService<C, R> {
 
   private CompletableFuture<Outcome<R>> ask(Request<C> request, ReadMode mode) {
     Way<C, R> way = asked == null ? client() : node(asked);
-    History<C, R> history = service.history();
+    CheckedCallHistory<C, R> history = service.history();
     CompletableFuture<Outcome<R>> told = new CompletableFuture<>();
     service
         .simulation()
         .run(
             () -> {
               long serial = history.calls().size() + 1L;
-              Call<C> call = history.invoked(way.slot, request, serial, mode);
+              RecordedCall<C> call = history.invoked(way.slot, request, serial, mode);
               call.endsWithin(way.timeoutNanos);
               CompletableFuture<Outcome<R>> future =
                   request.query()

@@ -26,14 +26,14 @@ class ArchitectureTest {
   private static final List<String> DOORS =
       List.of(
           "io.bowline.raft.disk.FileDisk",
-          "io.bowline.raft.disk.OpenFile",
-          "io.bowline.raft.disk.ScannedFile",
-          "io.bowline.raft.disk.ReadAhead",
-          "io.bowline.raft.disk.DirectChannel",
-          "io.bowline.raft.model.Deflate",
+          "io.bowline.raft.disk.LocalDiskFile",
+          "io.bowline.raft.disk.ReadAheadFile",
+          "io.bowline.raft.disk.ReadAheadScanner",
+          "io.bowline.raft.disk.DirectIoChannel",
+          "io.bowline.raft.model.DeflateCompression",
           "io.bowline.raft.storage.directory.DirectoryInspector",
-          "io.bowline.raft.runtime.RealEnvironment",
-          "io.bowline.raft.runtime.StageExecutor",
+          "io.bowline.raft.runtime.exec.RealEnvironment",
+          "io.bowline.raft.runtime.exec.StageExecutor",
           "io.bowline.raft.client.ThreadClientEnvironment");
 
   private static final JavaClasses LIBRARY =
@@ -183,8 +183,8 @@ class ArchitectureTest {
         .resideInAnyPackage(
             "io.bowline.raft.core",
             "io.bowline.raft.disk",
-            "io.bowline.raft.founding",
-            "io.bowline.raft.runtime",
+            "io.bowline.raft.bootstrap",
+            "io.bowline.raft.runtime..",
             "io.bowline.raft.storage..")
         .should()
         .callConstructorWhere(
@@ -207,5 +207,20 @@ class ArchitectureTest {
                         && call.getTarget().getRawParameterTypes().stream()
                             .noneMatch(t -> isNamed(t, "java.util.Locale"))))
         .check(LIBRARY);
+  }
+
+  @Test
+  void referenceModelsAndCoveragePointsUseNoChecker() {
+    String checks = "io.bowline.raft.testkit.checks";
+    noClasses()
+        .that()
+        .resideInAnyPackage(checks + ".model", checks + ".coverage")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage(checks)
+        .check(
+            new ClassFileImporter()
+                .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+                .importPackages(checks));
   }
 }

@@ -2,8 +2,8 @@ package io.bowline.raft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.testkit.cluster.CalmListener;
 import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.cluster.FaultFreeListener;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.RunObserver;
@@ -18,7 +18,7 @@ class CalmPhasesTest {
   private static final Duration LENGTH = Duration.ofSeconds(20);
 
   /** What a run was when it was told of a phase. */
-  private static final class Told implements CalmListener {
+  private static final class Told implements FaultFreeListener {
     private final List<Long> begun = new ArrayList<>();
     private final List<Long> ended = new ArrayList<>();
     private final Cluster cluster;

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import io.bowline.raft.testkit.checks.History;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -28,9 +28,9 @@ class CampaignSimTest {
 
   private synchronized void count(SimulatedRun run) {
     run.nemesis().struck().forEach((fault, times) -> struck.merge(fault, times, Long::sum));
-    committed += run.cluster().history().count(History.State.COMMITTED);
-    refused += run.cluster().history().count(History.State.REFUSED);
-    unknown += run.cluster().history().count(History.State.UNKNOWN);
+    committed += run.cluster().history().count(CheckedCallHistory.State.COMMITTED);
+    refused += run.cluster().history().count(CheckedCallHistory.State.REFUSED);
+    unknown += run.cluster().history().count(CheckedCallHistory.State.UNKNOWN);
     terms += run.cluster().wire().termsWithLeader();
     deathsInCall += run.cluster().deaths().inCall();
   }

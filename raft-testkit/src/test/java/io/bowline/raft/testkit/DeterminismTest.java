@@ -141,7 +141,7 @@ class DeterminismTest {
     Files.delete(printed);
 
     assertThat(code).isZero();
-    assertThat(loaded).contains("SegmentedLog", "OpenStorage");
+    assertThat(loaded).contains("SegmentedLog", "DirectoryStorage");
     assertThat(loaded).noneMatch(name -> name.contains("Memory"));
   }
 }

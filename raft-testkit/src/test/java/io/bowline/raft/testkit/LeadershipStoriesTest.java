@@ -9,7 +9,7 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.TransferOutcome;
-import io.bowline.raft.testkit.cluster.Transfers;
+import io.bowline.raft.testkit.cluster.LeadershipTransferOperator;
 import io.bowline.raft.testkit.faults.DiskFault;
 import io.bowline.raft.testkit.faults.Fault;
 import io.bowline.raft.testkit.faults.LeadershipFault;
@@ -72,7 +72,7 @@ class LeadershipStoriesTest {
   }
 
   private TransferOutcome transfer(NodeId to) {
-    Transfers.Transfer asked =
+    LeadershipTransferOperator.Transfer asked =
         Objects.requireNonNull(cluster.cluster().operators().transfers().ask(slot(leader), to));
     cluster.await("transfer", asked::isEnded);
     return Objects.requireNonNull(asked.outcome());

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
-import io.bowline.raft.testkit.checks.Majorities;
-import io.bowline.raft.testkit.checks.MemberMark;
+import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
+import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.faults.Fault;
 import io.bowline.raft.testkit.faults.MemberFault;
 import io.bowline.raft.testkit.simulation.Names;
@@ -44,21 +44,22 @@ class MemberFaultTest {
               if (from == leader
                   && message instanceof Message.RequestVote
                   && own != null
-                  && Majorities.incoming(own).size() == 1
+                  && ReferenceQuorum.incoming(own).size() == 1
                   && !own.isJoint()) {
                 terms.add(message.term());
               }
             });
 
-    assertThat(marksBehind(new MemberFault.LastOfTwo())).contains(MemberMark.PROMOTED.text());
+    assertThat(marksBehind(new MemberFault.LastOfTwo()))
+        .contains(MembershipCoverage.PROMOTED.text());
 
     assertThat(terms).isNotEmpty();
-    assertThat(Majorities.incoming(cluster.membership())).hasSize(3);
+    assertThat(ReferenceQuorum.incoming(cluster.membership())).hasSize(3);
   }
 
   @Test
   void allOthersAreReplaced() {
     assertThat(marksBehind(new MemberFault.Exodus(1)))
-        .contains(MemberMark.ALL_OTHERS_REPLACED.text());
+        .contains(MembershipCoverage.ALL_OTHERS_REPLACED.text());
   }
 }

@@ -23,11 +23,11 @@ import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.testkit.checks.Majorities;
-import io.bowline.raft.testkit.checks.Wish;
-import io.bowline.raft.testkit.cluster.Errand;
+import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
+import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
+import io.bowline.raft.testkit.cluster.MembershipChangeKind;
+import io.bowline.raft.testkit.cluster.OperatorRequest;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
-import io.bowline.raft.testkit.cluster.WishKind;
 import io.bowline.raft.testkit.faults.DiskFault;
 import io.bowline.raft.testkit.faults.NetworkFault;
 import io.bowline.raft.testkit.simulation.Names;
@@ -91,7 +91,7 @@ class MembershipStoriesTest {
 
   private List<NodeId> voters() {
     assertThat(cluster.membership().isJoint()).isFalse();
-    return Majorities.incoming(cluster.membership()).stream().map(Member::id).toList();
+    return ReferenceQuorum.incoming(cluster.membership()).stream().map(Member::id).toList();
   }
 
   private long term() {
@@ -154,7 +154,7 @@ class MembershipStoriesTest {
   void aSecondVoterThatDiesAsItIsPromotedIsNeededAndHealsTheGroupWhenItIsBack() {
     group(1);
     cluster.join(N2);
-    Errand errand = cluster.begin(add(N2));
+    OperatorRequest errand = cluster.begin(add(N2));
     untilAppended(2);
 
     cluster.crash(N2);
@@ -175,7 +175,7 @@ class MembershipStoriesTest {
     NodeId second = leader ? cluster.leader() : cluster.followers().get(1);
     cluster.crash(dead);
     cluster.join(N6);
-    Errand errand = cluster.begin(replace(dead, N6));
+    OperatorRequest errand = cluster.begin(replace(dead, N6));
     untilAppended(step);
 
     cluster.crash(second);
@@ -241,7 +241,8 @@ class MembershipStoriesTest {
     NodeId old = cluster.leader();
     NodeId meant = cluster.followers().get(0);
     cluster.isolate(old);
-    Wish wish = new Wish(List.of(new Remove(meant)), cluster.membership(), 0, true, 0);
+    RequestedMembershipChange wish =
+        new RequestedMembershipChange(List.of(new Remove(meant)), cluster.membership(), 0, true, 0);
     cluster.cluster().operators().ask(wish, Duration.ofSeconds(1)).askOnce();
     untilAppended(1);
     serves();
@@ -284,7 +285,7 @@ class MembershipStoriesTest {
     group(3);
     NodeId old = cluster.followers().get(0);
     cluster.join(N4);
-    Errand errand = cluster.begin(replace(old, N4));
+    OperatorRequest errand = cluster.begin(replace(old, N4));
     untilAppended(step);
     cluster.crash(N4);
     MembershipOutcome first = cluster.outcome(errand);
@@ -317,19 +318,20 @@ class MembershipStoriesTest {
     "REMOVE, 1",
     "REMOVE, 2"
   })
-  void aWishWhoseLeaderDiesAtAnyEntryIsDoneOnceByTheNextOne(WishKind kind, int step) {
+  void aWishWhoseLeaderDiesAtAnyEntryIsDoneOnceByTheNextOne(MembershipChangeKind kind, int step) {
     group(3);
     NodeId leader = cluster.leader();
     NodeId other = cluster.followers().get(0);
-    NodeId node = kind == WishKind.ADD || kind == WishKind.REPLACE ? N4 : other;
-    if (kind != WishKind.REMOVE) {
+    NodeId node =
+        kind == MembershipChangeKind.ADD || kind == MembershipChangeKind.REPLACE ? N4 : other;
+    if (kind != MembershipChangeKind.REMOVE) {
       cluster.join(node);
     }
-    Errand errand =
+    OperatorRequest errand =
         cluster.begin(
-            kind == WishKind.ADD
+            kind == MembershipChangeKind.ADD
                 ? add(node)
-                : kind == WishKind.REMOVE ? new Remove(node) : replace(other, node));
+                : kind == MembershipChangeKind.REMOVE ? new Remove(node) : replace(other, node));
     untilAppended(step);
     cluster.letPass(Duration.ofMillis(1));
 
@@ -337,9 +339,11 @@ class MembershipStoriesTest {
     cluster.restart(node);
 
     assertThat(cluster.outcome(errand)).isInstanceOf(Done.class);
-    assertThat(voters()).hasSize(kind == WishKind.ADD ? 4 : kind == WishKind.REMOVE ? 2 : 3);
+    assertThat(voters())
+        .hasSize(
+            kind == MembershipChangeKind.ADD ? 4 : kind == MembershipChangeKind.REMOVE ? 2 : 3);
     assertThat(cluster.membership().members()).hasSameSizeAs(voters());
-    assertThat(cluster.membership().removed()).hasSize(kind == WishKind.ADD ? 0 : 1);
+    assertThat(cluster.membership().removed()).hasSize(kind == MembershipChangeKind.ADD ? 0 : 1);
     serves();
   }
 
@@ -349,7 +353,7 @@ class MembershipStoriesTest {
     group(2);
     NodeId leader = cluster.leader();
     NodeId other = cluster.followers().get(0);
-    Errand errand = cluster.begin(stays ? new Demote(leader) : new Remove(leader));
+    OperatorRequest errand = cluster.begin(stays ? new Demote(leader) : new Remove(leader));
     untilAppended(step);
     cluster.isolate(leader);
     cluster.letPass(Duration.ofMillis(50));

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.testkit.checks.Call;
-import io.bowline.raft.testkit.checks.GhostLog;
-import io.bowline.raft.testkit.checks.History;
-import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
+import io.bowline.raft.testkit.checks.RecordedCall;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
+import io.bowline.raft.testkit.checks.model.ReferenceLog;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.linearizability.Budget;
 import io.bowline.raft.testkit.linearizability.LinearizabilityChecker;
@@ -107,7 +107,7 @@ class MutatedHistoriesSimTest {
     SimulatedRun run = new SimulatedRun(plan, RunObserver.NONE);
     run.play();
     List<Seen> seen = new ArrayList<>();
-    for (Call<?> call : run.cluster().history().calls()) {
+    for (RecordedCall<?> call : run.cluster().history().calls()) {
       if (!call.mayBeStale()
           && call.reply() instanceof LedgerAnswer reply
           && call.value() instanceof LedgerOp op) {
@@ -241,8 +241,8 @@ class MutatedHistoriesSimTest {
    * Feeds the ghost with the true log, then the history with what clients are said to have seen.
    */
   private static boolean isAcceptedByIndex(List<Seen> truth, List<Seen> said) {
-    Service<LedgerOp, LedgerAnswer> service =
-        new Service<>(new Simulation(1), new Ledger(), Names.GROUP);
+    ServiceRunContext<LedgerOp, LedgerAnswer> service =
+        new ServiceRunContext<>(new Simulation(1), new Ledger(), Names.GROUP);
     try {
       List<Seen> log = new ArrayList<>(truth);
       log.removeIf(seen -> seen.request().query());
@@ -253,7 +253,7 @@ class MutatedHistoriesSimTest {
             .ghost()
             .applied(
                 0,
-                new GhostLog.Applied(seen.index(), 0, serial, 0, 0),
+                new ReferenceLog.Applied(seen.index(), 0, serial, 0, 0),
                 seen.request().value(),
                 seen.reply());
       }
@@ -264,7 +264,7 @@ class MutatedHistoriesSimTest {
     }
   }
 
-  private static void reenact(List<Seen> said, History<LedgerOp, LedgerAnswer> history) {
+  private static void reenact(List<Seen> said, CheckedCallHistory<LedgerOp, LedgerAnswer> history) {
     record Moment(long at, Runnable what) {}
     List<Moment> moments = new ArrayList<>();
     for (int i = 0; i < said.size(); i++) {
@@ -272,7 +272,7 @@ class MutatedHistoriesSimTest {
       Seen seen = said.get(i);
       Outcome<LedgerAnswer> outcome =
           new Outcome.Committed<>(new FoundingId(0, 0), seen.index(), seen.reply());
-      AtomicReference<Call<LedgerOp>> call = new AtomicReference<>();
+      AtomicReference<RecordedCall<LedgerOp>> call = new AtomicReference<>();
       moments.add(
           new Moment(
               seen.asked(), () -> call.set(history.invoked(seen.slot(), seen.request(), serial))));

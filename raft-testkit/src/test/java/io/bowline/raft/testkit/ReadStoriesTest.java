@@ -11,7 +11,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.testkit.checks.ReadMark;
+import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
 import io.bowline.raft.testkit.faults.LeadershipFault;
 import io.bowline.raft.testkit.faults.NetworkFault;
@@ -149,7 +149,7 @@ class ReadStoriesTest {
 
     assertThat(cluster.leader()).isNotEqualTo(leader);
     assertThat(cluster.cluster().simulation().marks().seen())
-        .containsKey(ReadMark.PROMISE_OUTLIVED_ITS_PROCESS.text());
+        .containsKey(ReadCoverage.PROMISE_OUTLIVED_ITS_PROCESS.text());
   }
 
   @Test

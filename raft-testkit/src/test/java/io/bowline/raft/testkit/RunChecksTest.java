@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.testkit.checks.Call;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.ClientHistory;
-import io.bowline.raft.testkit.checks.DurableGhost;
-import io.bowline.raft.testkit.checks.GhostLog;
-import io.bowline.raft.testkit.checks.History;
-import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.RecordedCall;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
+import io.bowline.raft.testkit.checks.model.DurableStateModel;
+import io.bowline.raft.testkit.checks.model.ReferenceLog;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
 import io.bowline.raft.testkit.faults.FaultSchedule;
@@ -92,7 +92,7 @@ class RunChecksTest {
     cluster.restart(1);
     simulation.run(Duration.ofSeconds(5));
     assertThat(cluster.node(1).isUp()).isTrue();
-    DurableGhost durable = cluster.protocol().node(1).durable();
+    DurableStateModel durable = cluster.protocol().node(1).durable();
     assertThat(durable.canRot()).isTrue();
     cluster.powerCut(1, 0);
     durable.rot(1, new Prng(5)); // and nobody says that it is spoilt
@@ -151,29 +151,29 @@ class RunChecksTest {
 
   // What clients are told.
 
-  private final Service<LedgerOp, LedgerAnswer> service =
-      new Service<>(simulation, new Ledger(), Names.GROUP);
-  private final History<LedgerOp, LedgerAnswer> history = service.history();
+  private final ServiceRunContext<LedgerOp, LedgerAnswer> service =
+      new ServiceRunContext<>(simulation, new Ledger(), Names.GROUP);
+  private final CheckedCallHistory<LedgerOp, LedgerAnswer> history = service.history();
 
   private void applyFirstAt(long index) {
-    service.ghost().applied(0, new GhostLog.Applied(index, 1, 1, 1, 1), FIRST, AFTER_FIRST);
+    service.ghost().applied(0, new ReferenceLog.Applied(index, 1, 1, 1, 1), FIRST, AFTER_FIRST);
   }
 
-  private Call<LedgerOp> command() {
+  private RecordedCall<LedgerOp> command() {
     return history.invoked(3, new Request<>(FIRST, false), 1);
   }
 
-  private Call<LedgerOp> query() {
+  private RecordedCall<LedgerOp> query() {
     return history.invoked(4, new Request<>(ASK, true), 9);
   }
 
-  private void answer(Call<LedgerOp> call, long index, LedgerAnswer reply) {
+  private void answer(RecordedCall<LedgerOp> call, long index, LedgerAnswer reply) {
     history.returned(call, new Outcome.Committed<>(new FoundingId(0, 0), index, reply), null);
   }
 
   @Test
   void aCallThatEndsTwiceOrWithAnExceptionIsSeen() {
-    Call<LedgerOp> call = query();
+    RecordedCall<LedgerOp> call = query();
 
     assertSeen(
         "THREE_OUTCOMES", () -> history.returned(call, null, new IllegalStateException("no")));
@@ -184,10 +184,10 @@ class RunChecksTest {
   @Test
   void aQueryOfBeforeWhatWasAcknowledgedIsSeen() {
     applyFirstAt(5);
-    Call<LedgerOp> early = query();
+    RecordedCall<LedgerOp> early = query();
     answer(command(), 5, AFTER_FIRST);
-    Call<LedgerOp> late = query();
-    Call<LedgerOp> later = query();
+    RecordedCall<LedgerOp> late = query();
+    RecordedCall<LedgerOp> later = query();
 
     answer(early, 4, LedgerAnswer.EMPTY); // asked before: it may be answered so
     assertSeen("LINEARIZABLE", () -> answer(late, 4, LedgerAnswer.EMPTY));
@@ -206,7 +206,7 @@ class RunChecksTest {
   void aCommandBeforeWhatWasAcknowledgedBeforeItIsSeen() {
     applyFirstAt(5);
     answer(query(), 7, AFTER_FIRST);
-    Call<LedgerOp> asked = command();
+    RecordedCall<LedgerOp> asked = command();
 
     assertSeen("LINEARIZABLE", () -> answer(asked, 5, AFTER_FIRST));
   }

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import java.time.Duration;
@@ -16,7 +16,7 @@ class SimulatedLogTest {
   void intoTheTraceAndNotWhereThoseOfTheHostGo() {
     List<String> hosts = new ArrayList<>();
     StringBuilder trace = new StringBuilder();
-    GuardedLog.Diversion before = GuardedLog.divert((level, text) -> hosts.add(text.get()));
+    GuardedLogger.Diversion before = GuardedLogger.divert((level, text) -> hosts.add(text.get()));
     try {
       new SimulatedRun(
               RunPlan.of(1).withNodes(3).withLength(Duration.ofSeconds(3)), RunObserver.NONE, trace)
@@ -26,9 +26,9 @@ class SimulatedLogTest {
       story.crash(story.leader());
       story.heal();
       story.settle();
-      GuardedLog.of(getClass()).info("the host's own");
+      GuardedLogger.of(getClass()).info("the host's own");
     } finally {
-      GuardedLog.divert(before);
+      GuardedLogger.divert(before);
     }
 
     assertThat(hosts).containsExactly("the host's own");

@@ -65,17 +65,17 @@ final class DirectoryCreator {
   }
 
   void begin(Identity identity) throws IOException {
-    StoppedDirectory.replace(disk, directory, identity.fencedBecause(fence));
+    OfflineDirectory.replace(disk, directory, identity.fencedBecause(fence));
   }
 
-  void finish(Identity identity, long term, Hints hints) throws IOException {
-    BallotFile.create(disk, directory, identity, new Ballot(term, null), hints);
+  void finish(Identity identity, long term, LogRecoveryHints hints) throws IOException {
+    TermVoteFile.create(disk, directory, identity, new Ballot(term, null), hints);
     WholeFile.write(
         disk,
         directory.resolve(PeersFile.NAME),
         PeersFile.encode(identity.incarnation(), Map.of()));
     disk.syncDirectory(directory);
-    StoppedDirectory.replace(disk, directory, identity);
+    OfflineDirectory.replace(disk, directory, identity);
   }
 
   /** Refuses any content except the leftovers of an interrupted run of the same command. */
@@ -116,8 +116,8 @@ final class DirectoryCreator {
     }
     for (String name :
         List.of(
-            BallotFile.NAME,
-            BallotFile.COPY,
+            TermVoteFile.NAME,
+            TermVoteFile.COPY,
             PeersFile.NAME,
             IdentityFile.NEXT,
             IdentityFile.NAME)) {

@@ -4,8 +4,8 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.StoredGroup;
-import io.bowline.raft.storage.shared.Inspection;
 import io.bowline.raft.storage.shared.SharedLog;
+import io.bowline.raft.storage.shared.SharedLogInspection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,7 +29,7 @@ public final class HostLogInspector {
     DirectoryInspector.requireNotHeld(directory.resolve(SegmentedStorage.LOCK));
     DirectoryInspector.requireNotHeld(directory.resolve(SharedLog.OWNER_FILE));
     try {
-      if (!Inspection.isHostDirectory(disk, directory)) {
+      if (!SharedLogInspection.isHostDirectory(disk, directory)) {
         throw new StorageException(
             directory + " is no host directory: a group's own one is read by tools log verify");
       }
@@ -46,7 +46,7 @@ public final class HostLogInspector {
    */
   public List<StoredGroup> read() throws StorageException {
     try {
-      return Inspection.of(disk, directory);
+      return SharedLogInspection.of(disk, directory);
     } catch (IOException e) {
       throw StorageException.of(directory + ": the log cannot be read", e);
     }

@@ -109,7 +109,7 @@ final class IdentityFile {
     if (bytes.length < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
       throw unreadable(file, "it does not begin with the magic number of an identity", null);
     }
-    NewerFile.refuse(file, in, in.getInt(12), VERSION);
+    NewerFormatDetector.refuse(file, in, in.getInt(12), VERSION);
     if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw unreadable(file, "its format version " + in.getInt(8) + " is not known here", null);
     }

@@ -85,15 +85,15 @@ record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
 
   private static long durableBlock(Path directory) throws IOException {
     long durable = -1;
-    for (String name : List.of(BallotFile.NAME, BallotFile.COPY)) {
+    for (String name : List.of(TermVoteFile.NAME, TermVoteFile.COPY)) {
       Path file = directory.resolve(name);
       if (!Files.exists(file)) {
         continue;
       }
-      ByteBuffer slots = readFile(file, 2 * BallotSlot.BLOCK_BYTES);
-      for (int at = 0; at < slots.limit(); at += BallotSlot.BLOCK_BYTES) {
+      ByteBuffer slots = readFile(file, 2 * TermVoteSlot.BLOCK_BYTES);
+      for (int at = 0; at < slots.limit(); at += TermVoteSlot.BLOCK_BYTES) {
         ByteBuffer slot = slots.position(at).slice().order(ByteOrder.LITTLE_ENDIAN);
-        if (BallotSlot.isIntact(slot)) {
+        if (TermVoteSlot.isIntact(slot)) {
           durable = Math.max(durable, slot.getLong(BALLOT_DURABLE_BLOCK_OFFSET));
         }
       }

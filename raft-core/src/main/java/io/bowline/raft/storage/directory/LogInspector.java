@@ -8,8 +8,8 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.storage.log.LogFiles;
-import io.bowline.raft.storage.log.LogView;
+import io.bowline.raft.storage.log.LogDirectory;
+import io.bowline.raft.storage.log.ReadOnlyLog;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -23,7 +23,7 @@ public final class LogInspector {
   private final Disk disk = new FileDisk();
   private final Path directory;
   private final Identity identity;
-  private final BallotFile.Found slots;
+  private final TermVoteFile.Found slots;
 
   /**
    * Reads identity and ballot.
@@ -35,7 +35,7 @@ public final class LogInspector {
     this.directory = directory;
     this.identity = DirectoryInspector.identityOf(directory);
     try {
-      this.slots = BallotFile.find(disk, directory, identity);
+      this.slots = TermVoteFile.find(disk, directory, identity);
     } catch (IOException e) {
       throw StorageException.of(directory + ": the ballot cannot be read", e);
     }
@@ -63,8 +63,8 @@ public final class LogInspector {
    */
   public Log read() throws StorageException {
 
-    LogFiles files =
-        new LogFiles(
+    LogDirectory files =
+        new LogDirectory(
             disk,
             directory.resolve(SegmentedStorage.LOG),
             StorageOptions.defaults(),
@@ -72,7 +72,7 @@ public final class LogInspector {
     try {
       SnapshotFiles snapshots =
           new SnapshotFiles(disk, directory.resolve(SnapshotFiles.DIRECTORY), 0);
-      new LogEvidence(slots.newest(), snapshots).read(files, identity, directory);
+      new ExpectedLogBounds(slots.newest(), snapshots).read(files, identity, directory);
       return new Log(files.report(), files.view());
     } catch (IOException e) {
       throw StorageException.of(directory + ": the log cannot be read", e);
@@ -82,9 +82,9 @@ public final class LogInspector {
   /** The entries of a log that is whole. */
   public static final class Log implements Closeable {
     private final RecoveryReport report;
-    private final LogView view;
+    private final ReadOnlyLog view;
 
-    private Log(RecoveryReport report, LogView view) {
+    private Log(RecoveryReport report, ReadOnlyLog view) {
       this.report = report;
       this.view = view;
     }

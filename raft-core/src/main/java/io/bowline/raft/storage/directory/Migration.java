@@ -15,7 +15,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.log.LegacyLog;
-import io.bowline.raft.storage.log.LogFiles;
+import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.SegmentedLog;
 import java.io.Closeable;
 import java.io.IOException;
@@ -119,7 +119,7 @@ public final class Migration {
       return creator.create(
           () -> {
             creator.begin(identity);
-            Hints hints =
+            LogRecoveryHints hints =
                 writeLog(disk, target.resolve(SegmentedStorage.LOG), identity, random, progress);
             creator.finish(identity, lastEntry().term(), hints);
             return identity;
@@ -201,12 +201,12 @@ public final class Migration {
   }
 
   @SuppressWarnings("try") // the resource only closes the log
-  private Hints writeLog(
+  private LogRecoveryHints writeLog(
       Disk disk, Path directory, Identity identity, RandomGenerator random, LongConsumer progress)
       throws IOException {
     disk.createDirectories(directory);
     SegmentedLog log =
-        new LogFiles(disk, directory, StorageOptions.defaults(), Runnable::run)
+        new LogDirectory(disk, directory, StorageOptions.defaults(), Runnable::run)
             .begin(identity, random, new Poison());
     try (Closeable open = log::close) {
       log.waitNoLonger(); // fail on a full disk instead of waiting for free space
@@ -216,7 +216,7 @@ public final class Migration {
         throw new StorageException(
             source.path() + " changed during the migration: stop all members and run it again");
       }
-      return Hints.ofWhole(log.durableBlock(), 0);
+      return LogRecoveryHints.ofWhole(log.durableBlock(), 0);
     }
   }
 

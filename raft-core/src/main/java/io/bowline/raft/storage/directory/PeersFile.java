@@ -89,7 +89,7 @@ final class PeersFile {
     if (bytes.length < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
       throw unreadable(file, "it does not begin with the magic number of its kind");
     }
-    NewerFile.refuse(file, in, bytes.length, VERSION);
+    NewerFormatDetector.refuse(file, in, bytes.length, VERSION);
     if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw unreadable(file, "its format version " + in.getInt(8) + " is not known here");
     }

@@ -13,7 +13,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
-import io.bowline.raft.storage.log.LogFiles;
+import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.SegmentedLog;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.SnapshotNames;
@@ -58,10 +58,10 @@ public final class Recovery {
    */
   public static String plan(Disk disk, Path directory, RecoveryWish wish)
       throws DirectoryRefusedException, StorageException {
-    try (StoppedDirectory stopped = StoppedDirectory.open(disk, directory, "recover")) {
+    try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "recover")) {
       return stopped.isJustRecovered()
           ? begunBefore(stopped.identity)
-          : new RecoveryPlan(stopped, Remains.of(stopped), wish).text();
+          : new RecoveryPlan(stopped, RecoverableState.of(stopped), wish).text();
     } catch (DirectoryRefusedException e) {
       throw e;
     } catch (IOException e) {
@@ -82,8 +82,8 @@ public final class Recovery {
   public static Result recover(
       Disk disk, Path directory, RecoveryWish wish, RandomGenerator random, Consumer<String> first)
       throws DirectoryRefusedException, StorageException {
-    try (StoppedDirectory stopped = StoppedDirectory.open(disk, directory, "recover")) {
-      Remains remains = Remains.of(stopped);
+    try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "recover")) {
+      RecoverableState remains = RecoverableState.of(stopped);
       Identity next = stopped.identity;
       if (stopped.isJustRecovered()) {
         first.accept(begunBefore(next));
@@ -119,7 +119,7 @@ public final class Recovery {
 
   /** Each step may have been done before, wholly or in part. */
   private static Result carryOut(
-      StoppedDirectory directory, Remains remains, Identity next, RandomGenerator random)
+      OfflineDirectory directory, RecoverableState remains, Identity next, RandomGenerator random)
       throws IOException {
     EntryId entry = entry(next);
     Ballot ballot = new Ballot(entry.term(), new Peer(next.node(), next.incarnation()));
@@ -144,7 +144,7 @@ public final class Recovery {
 
   @SuppressWarnings("try") // what is opened there is only to be closed
   private static void append(
-      StoppedDirectory directory, Remains remains, Identity next, RandomGenerator random)
+      OfflineDirectory directory, RecoverableState remains, Identity next, RandomGenerator random)
       throws IOException {
     EntryId entry = entry(next);
     long kept = entry.index() - 1;
@@ -155,7 +155,7 @@ public final class Recovery {
               + kept
               + " since its recovery was begun: recover a copy that was made before");
     }
-    LogFiles files = directory.log();
+    LogDirectory files = directory.log();
     files.read(next, 0, 0, entry.term(), remains.base(), remains.base().index());
     SegmentedLog log = files.reopen(next, random, new Poison());
     try (Closeable open = log::close) {

@@ -28,14 +28,15 @@ final class RecoveryPlan {
   private static final Comparator<EntryId> LATER =
       Comparator.comparingLong(EntryId::term).thenComparingLong(EntryId::index);
 
-  private final StoppedDirectory directory;
+  private final OfflineDirectory directory;
   private final Identity old;
   private final Membership record;
-  private final Remains remains;
+  private final RecoverableState remains;
   private final RecoveryWish wish;
   private final List<String> survivors = new ArrayList<>();
 
-  RecoveryPlan(StoppedDirectory directory, Remains remains, RecoveryWish wish) throws IOException {
+  RecoveryPlan(OfflineDirectory directory, RecoverableState remains, RecoveryWish wish)
+      throws IOException {
     this.directory = directory;
     this.old = directory.identity;
     this.remains = remains;
@@ -70,7 +71,7 @@ final class RecoveryPlan {
   }
 
   private void compare(Path path) throws IOException {
-    try (StoppedDirectory other = StoppedDirectory.open(directory.disk, path, "recover")) {
+    try (OfflineDirectory other = OfflineDirectory.open(directory.disk, path, "recover")) {
       Founding theirs = other.identity.founding();
       if (!theirs.mayHaveLog() || theirs.excludes(old.founding())) {
         throw refused(
@@ -82,7 +83,7 @@ final class RecoveryPlan {
                 + (theirs.mayHaveLog() ? " of founding " + theirs.id() : " of none")
                 + ": if that one was recovered already, join it; else leave it out");
       }
-      EntryId last = Remains.of(other).last();
+      EntryId last = RecoverableState.of(other).last();
       String told = other.identity.node() + " in " + path + " ends at " + last;
       if (LATER.compare(last, remains.last()) > 0) {
         throw refused(
@@ -122,7 +123,7 @@ final class RecoveryPlan {
   }
 
   private EntryId entry() {
-    BallotSlot slot = remains.ballot();
+    TermVoteSlot slot = remains.ballot();
     long term = Math.max(remains.highestTerm(), slot == null ? 0 : slot.ballot().term());
     return new EntryId(kept() + 1, term + 1);
   }

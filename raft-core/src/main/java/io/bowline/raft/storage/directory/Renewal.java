@@ -42,7 +42,7 @@ public final class Renewal {
    */
   public static Renewed renew(Disk disk, Path directory, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
-    try (StoppedDirectory stopped = StoppedDirectory.open(disk, directory, "renew")) {
+    try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "renew")) {
       return renew(stopped, random);
     } catch (DirectoryRefusedException e) {
       throw e;
@@ -51,14 +51,14 @@ public final class Renewal {
     }
   }
 
-  private static Renewed renew(StoppedDirectory directory, RandomGenerator random)
+  private static Renewed renew(OfflineDirectory directory, RandomGenerator random)
       throws IOException {
     Identity old = directory.identity;
     if (directory.isJustRecovered() && old.fenced()) {
       throw new DirectoryRefusedException(
           Reason.RECOVERY_BEGUN, directory.path + " is fenced: " + old.fence());
     }
-    Remains remains = Remains.of(directory);
+    RecoverableState remains = RecoverableState.of(directory);
     Identity next =
         old.reborn(
             Incarnation.draw(random),
@@ -70,7 +70,7 @@ public final class Renewal {
     return new Renewed(old.incarnation(), next, remains.last());
   }
 
-  private static Founding joining(StoppedDirectory directory, Remains remains)
+  private static Founding joining(OfflineDirectory directory, RecoverableState remains)
       throws DirectoryRefusedException {
     String empty = ": move it aside, and let the node join with an empty directory";
     Founding founding = directory.identity.founding();
@@ -89,7 +89,7 @@ public final class Renewal {
       return Founding.JOINING;
     }
     // As a copy it may have led alone, and written other entries under its original's terms.
-    if (LogEvidence.isOnlyVoter(
+    if (ExpectedLogBounds.isOnlyVoter(
         directory.identity, remains.membershipAt(remains.last().index(), record))) {
       throw new DirectoryRefusedException(
           Reason.ONLY_VOTER,

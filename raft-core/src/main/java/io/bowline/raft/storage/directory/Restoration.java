@@ -21,7 +21,7 @@ import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.storage.log.LogFiles;
+import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.SegmentedLog;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
@@ -120,7 +120,7 @@ public final class Restoration {
             });
     Identity identity = identity(wish, meta.founding(), random);
     beginLog(disk, directory.resolve(SegmentedStorage.LOG), identity, meta, random);
-    creator.finish(identity, meta.last().term(), Hints.NONE);
+    creator.finish(identity, meta.last().term(), LogRecoveryHints.NONE);
     return new Result(identity, meta.last(), from[0]);
   }
 
@@ -134,7 +134,7 @@ public final class Restoration {
       throws IOException {
     disk.createDirectories(directory);
     SegmentedLog log =
-        new LogFiles(disk, directory, StorageOptions.defaults(), Runnable::run)
+        new LogDirectory(disk, directory, StorageOptions.defaults(), Runnable::run)
             .begin(identity, random, new Poison());
     try (Closeable open = log::close) {
       log.waitNoLonger(); // nobody would seek room for it

@@ -24,7 +24,7 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.storage.log.LogFiles;
+import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.SegmentedLog;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
@@ -210,7 +210,7 @@ public final class SegmentedStorage implements StorageProvider {
     }
     WholeFile.write(disk, unfinished, IdentityFile.encode(identity));
     disk.syncDirectory(directory);
-    BallotFile.create(disk, directory, identity, Ballot.NONE, Hints.NONE);
+    TermVoteFile.create(disk, directory, identity, Ballot.NONE, LogRecoveryHints.NONE);
     Map<Incarnation, StartPair> peers = Map.of();
     WholeFile.write(
         disk, directory.resolve(PeersFile.NAME), PeersFile.encode(identity.incarnation(), peers));
@@ -221,10 +221,11 @@ public final class SegmentedStorage implements StorageProvider {
       // the names of ballot and peers, before the identity vouches for them
       disk.syncDirectory(directory);
       WholeFile.publish(disk, unfinished, directory.resolve(IdentityFile.NAME));
-      BallotFile ballot =
-          BallotFile.open(disk, directory, BallotFile.find(disk, directory, identity));
-      DirectoryRecords records = new DirectoryRecords(disk, directory, poison, identity, peers);
-      return new OpenStorage(lock, records, ballot, log, snapshots, poison, RecoveryReport.FRESH);
+      TermVoteFile ballot =
+          TermVoteFile.open(disk, directory, TermVoteFile.find(disk, directory, identity));
+      DirectoryMetadata records = new DirectoryMetadata(disk, directory, poison, identity, peers);
+      return new DirectoryStorage(
+          lock, records, ballot, log, snapshots, poison, RecoveryReport.FRESH);
     } catch (IOException e) {
       closeQuietly(log::close);
       throw e;
@@ -241,7 +242,7 @@ public final class SegmentedStorage implements StorageProvider {
       disk.delete(log.resolve(name));
     }
     disk.syncDirectory(log);
-    for (String name : List.of(BallotFile.NAME, BallotFile.COPY, PeersFile.NAME)) {
+    for (String name : List.of(TermVoteFile.NAME, TermVoteFile.COPY, PeersFile.NAME)) {
       WholeFile.deleteIfThere(disk, directory.resolve(name));
     }
     disk.syncDirectory(directory);
@@ -263,8 +264,8 @@ public final class SegmentedStorage implements StorageProvider {
     boolean unfinished = disk.exists(directory.resolve(IdentityFile.UNFINISHED));
     boolean empty =
         disk.list(directory.resolve(LOG)).isEmpty()
-            && !disk.exists(directory.resolve(BallotFile.NAME))
-            && !disk.exists(directory.resolve(BallotFile.COPY))
+            && !disk.exists(directory.resolve(TermVoteFile.NAME))
+            && !disk.exists(directory.resolve(TermVoteFile.COPY))
             && !disk.exists(directory.resolve(PeersFile.NAME))
             && snapshots().kept().isEmpty();
     if (!unfinished && !empty) {
@@ -284,9 +285,9 @@ public final class SegmentedStorage implements StorageProvider {
     found.requireNotFenced(directory.toString());
     SnapshotFiles snapshots = snapshots();
     Map<Incarnation, StartPair> peers = peers(found, snapshots);
-    BallotFile.Found slots = BallotFile.find(disk, directory, found);
-    LogFiles log = logFiles();
-    new LogEvidence(slots.newest(), snapshots).read(log, found, directory);
+    TermVoteFile.Found slots = TermVoteFile.find(disk, directory, found);
+    LogDirectory log = logFiles();
+    new ExpectedLogBounds(slots.newest(), snapshots).read(log, found, directory);
     requireFounded(found, slots.newest().ballot().term(), log.hasEntries());
     Membership initial = found.founding().record();
     if (initial != null && found.founding().isComplete()) {
@@ -307,7 +308,7 @@ public final class SegmentedStorage implements StorageProvider {
     } catch (StorageException e) {
       if (e.retryable()
           || NewerFormatException.caused(e)
-          || !LogEvidence.isOnlyVoter(owner, inForce(owner, snapshots))) {
+          || !ExpectedLogBounds.isOnlyVoter(owner, inForce(owner, snapshots))) {
         throw e;
       }
       return Map.of();
@@ -319,7 +320,7 @@ public final class SegmentedStorage implements StorageProvider {
     SnapshotMeta newest = snapshots.newest();
     LogShape log =
         logFiles().survey(owner, 0, newest == null ? EntryId.ZERO : newest.last()).shape();
-    return LogEvidence.membershipAt(
+    return ExpectedLogBounds.membershipAt(
         Long.MAX_VALUE, record == null ? owner.list() : record, newest, log);
   }
 
@@ -347,8 +348,8 @@ public final class SegmentedStorage implements StorageProvider {
     }
   }
 
-  private LogFiles logFiles() {
-    return new LogFiles(disk, directory.resolve(LOG), options, background);
+  private LogDirectory logFiles() {
+    return new LogDirectory(disk, directory.resolve(LOG), options, background);
   }
 
   private SnapshotFiles snapshots() throws IOException {
@@ -379,23 +380,24 @@ public final class SegmentedStorage implements StorageProvider {
       Closeable lock,
       Identity identity,
       Map<Incarnation, StartPair> peers,
-      BallotFile.Found slots,
-      LogFiles files,
+      TermVoteFile.Found slots,
+      LogDirectory files,
       SnapshotFiles snapshots,
       RandomGenerator random)
       throws IOException {
-    BallotFile ballot = BallotFile.open(disk, directory, slots); // from here on it is claimed
+    TermVoteFile ballot = TermVoteFile.open(disk, directory, slots); // from here on it is claimed
     boolean opened = false;
     try {
       Path next = directory.resolve(IdentityFile.NEXT);
       WholeFile.write(disk, next, IdentityFile.encode(identity));
       WholeFile.publish(disk, next, directory.resolve(IdentityFile.NAME));
-      Hints before = slots.newest().hints();
-      ballot.saveNow(slots.newest().ballot(), Hints.ofWhole(files.lastBlock(), before.commit()));
+      LogRecoveryHints before = slots.newest().hints();
+      ballot.saveNow(
+          slots.newest().ballot(), LogRecoveryHints.ofWhole(files.lastBlock(), before.commit()));
       snapshots.settle(); // before anything goes that they stand for
       Poison poison = new Poison();
       SegmentedLog log = files.reopen(identity, random, poison);
-      DirectoryRecords records = new DirectoryRecords(disk, directory, poison, identity, peers);
+      DirectoryMetadata records = new DirectoryMetadata(disk, directory, poison, identity, peers);
       RaftStorage storage = open(lock, records, ballot, log, snapshots, poison, files.report());
       opened = true;
       return storage;
@@ -408,8 +410,8 @@ public final class SegmentedStorage implements StorageProvider {
 
   private static RaftStorage open(
       Closeable lock,
-      DirectoryRecords records,
-      BallotFile ballot,
+      DirectoryMetadata records,
+      TermVoteFile ballot,
       SegmentedLog log,
       SnapshotFiles snapshots,
       Poison poison,
@@ -427,6 +429,6 @@ public final class SegmentedStorage implements StorageProvider {
         log.close();
       }
     }
-    return new OpenStorage(lock, records, ballot, log, snapshots, poison, report);
+    return new DirectoryStorage(lock, records, ballot, log, snapshots, poison, report);
   }
 }

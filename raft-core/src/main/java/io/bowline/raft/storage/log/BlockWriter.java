@@ -20,9 +20,9 @@ final class BlockWriter {
   private static final int MAX_STAGING = 1 << 20;
   private static final byte[] ZEROS = new byte[4096];
 
-  private final LogOutline outline;
-  private final LogIndex index;
-  private final HeaderRun run = new HeaderRun();
+  private final TermAndMembershipIndex outline;
+  private final SparseLogIndex index;
+  private final FrameHeaderChecksum run = new FrameHeaderChecksum();
 
   /** From {@link #stagedAt} on; between two writes it keeps the begin of a unit half written. */
   private ByteBuffer staging = DiskFile.memory(FIRST_STAGING);
@@ -32,7 +32,7 @@ final class BlockWriter {
 
   private Segment segment;
   private DiskFile file;
-  private Zeros zeros;
+  private SegmentPreallocator zeros;
   private boolean headerIsWritten;
   private long position;
   private final CRC32C headers = new CRC32C();
@@ -42,11 +42,11 @@ final class BlockWriter {
   private long lastBlock;
   private long durableBlock;
   private long firstOfLastBlock;
-  private Block.@Nullable Kind lastKind;
+  private BlockHeader.@Nullable Kind lastKind;
   private long commit;
 
   /** One block to be: a batch, and whether it drops what stood there. */
-  private record Piece(EntryBatch batch, Block.Kind kind) {}
+  private record Piece(EntryBatch batch, BlockHeader.Kind kind) {}
 
   /**
    * Begins in a segment that has no blocks and no header yet.
@@ -59,9 +59,9 @@ final class BlockWriter {
   BlockWriter(
       Segment segment,
       DiskFile file,
-      Zeros zeros,
-      LogOutline outline,
-      LogIndex index,
+      SegmentPreallocator zeros,
+      TermAndMembershipIndex outline,
+      SparseLogIndex index,
       long durableBlock,
       long firstOfLastBlock,
       long lastNumber,
@@ -80,7 +80,7 @@ final class BlockWriter {
   }
 
   /** Goes on in another segment; its header is written with its first block. */
-  void startSegment(Segment next, DiskFile nextFile, Zeros nextZeros) {
+  void startSegment(Segment next, DiskFile nextFile, SegmentPreallocator nextZeros) {
     segment = next;
     file = nextFile;
     zeros = nextZeros;
@@ -101,7 +101,7 @@ final class BlockWriter {
     return file;
   }
 
-  Zeros zeros() {
+  SegmentPreallocator zeros() {
     return zeros;
   }
 
@@ -130,7 +130,7 @@ final class BlockWriter {
 
   /** Whether what was last written is evidence of all entries' durability, or needs none. */
   boolean tailIsProven() {
-    return blocks == 0 || lastKind == Block.Kind.SYNC;
+    return blocks == 0 || lastKind == BlockHeader.Kind.SYNC;
   }
 
   /** The same, if anything was written here. */
@@ -155,8 +155,8 @@ final class BlockWriter {
     long bytes = 0;
     for (EntryBatch batch : batches) {
       long joined = batch.byteLength();
-      long cuts = joined / Block.MAX_JOINED_BYTES * 2 + 1;
-      bytes += joined + cuts * (Block.HEADER_BYTES + segment.header().alignment());
+      long cuts = joined / BlockHeader.MAX_JOINED_BYTES * 2 + 1;
+      bytes += joined + cuts * (BlockHeader.HEADER_BYTES + segment.header().alignment());
     }
     return bytes;
   }
@@ -165,7 +165,7 @@ final class BlockWriter {
   void write(List<EntryBatch> batches) throws IOException {
     beginStaging();
     List<Piece> pieces = pieces(batches);
-    Block[] written = new Block[pieces.size()];
+    BlockHeader[] written = new BlockHeader[pieces.size()];
     for (int i = 0; i < written.length; i++) {
       EntryBatch batch = pieces.get(i).batch();
       written[i] = block(pieces.get(i).kind(), batch.firstIndex(), batch.last(), batch);
@@ -175,7 +175,7 @@ final class BlockWriter {
     finish();
     for (int i = 0; i < written.length; i++) { // readers look only where bytes are
       EntryBatch batch = pieces.get(i).batch();
-      index.add(segment, written[i], visitor -> FrameBytes.walk(batch, visitor));
+      index.add(segment, written[i], visitor -> FrameCursor.walk(batch, visitor));
     }
   }
 
@@ -183,7 +183,7 @@ final class BlockWriter {
   void writeSync() throws IOException {
     beginStaging();
     EntryId last = outline.last();
-    Block block = block(Block.Kind.SYNC, last.index() + 1, last, EntryBatch.EMPTY);
+    BlockHeader block = block(BlockHeader.Kind.SYNC, last.index() + 1, last, EntryBatch.EMPTY);
     stage(block, EntryBatch.EMPTY);
     finish();
     index.add(segment, block, null);
@@ -212,14 +212,15 @@ final class BlockWriter {
   }
 
   /**
-   * Cuts and joins: entries that follow one another make one block, in bounds; see {@link Block}.
+   * Cuts and joins: entries that follow one another make one block, in bounds; see {@link
+   * BlockHeader}.
    */
   private List<Piece> pieces(List<EntryBatch> batches) {
     List<Piece> pieces = new ArrayList<>(batches.size());
     List<EntryBatch> joined = new ArrayList<>(batches.size());
     long last = outline.last().index();
     long bytes = 0;
-    Block.Kind kind = Block.Kind.APPEND;
+    BlockHeader.Kind kind = BlockHeader.Kind.APPEND;
     for (EntryBatch batch : batches) {
       if (batch.isEmpty()) {
         continue;
@@ -229,9 +230,9 @@ final class BlockWriter {
             "entries from " + batch.firstIndex() + " leave a gap behind " + last);
       }
       boolean overwrites = batch.firstIndex() <= last;
-      if (overwrites || bytes + batch.byteLength() > Block.MAX_JOINED_BYTES) {
+      if (overwrites || bytes + batch.byteLength() > BlockHeader.MAX_JOINED_BYTES) {
         cut(joined, kind, pieces);
-        kind = overwrites ? Block.Kind.OVERWRITE : Block.Kind.APPEND;
+        kind = overwrites ? BlockHeader.Kind.OVERWRITE : BlockHeader.Kind.APPEND;
         bytes = 0;
       }
       joined.add(batch);
@@ -242,25 +243,25 @@ final class BlockWriter {
     return pieces;
   }
 
-  private static void cut(List<EntryBatch> joined, Block.Kind first, List<Piece> pieces) {
+  private static void cut(List<EntryBatch> joined, BlockHeader.Kind first, List<Piece> pieces) {
     if (joined.isEmpty()) {
       return;
     }
     EntryBatch rest = EntryBatch.join(joined);
     joined.clear();
-    Block.Kind kind = first;
-    while (rest.byteLength() > Block.MAX_JOINED_BYTES && rest.count() > 1) {
-      EntryBatch head = rest.cut(rest.firstIndex(), Block.MAX_JOINED_BYTES);
+    BlockHeader.Kind kind = first;
+    while (rest.byteLength() > BlockHeader.MAX_JOINED_BYTES && rest.count() > 1) {
+      EntryBatch head = rest.cut(rest.firstIndex(), BlockHeader.MAX_JOINED_BYTES);
       pieces.add(new Piece(head, kind));
-      kind = Block.Kind.APPEND;
+      kind = BlockHeader.Kind.APPEND;
       rest = rest.range(head.lastIndex() + 1, rest.lastIndex());
     }
     pieces.add(new Piece(rest, kind));
   }
 
-  private Block block(Block.Kind kind, long first, EntryId last, EntryBatch batch) {
+  private BlockHeader block(BlockHeader.Kind kind, long first, EntryId last, EntryBatch batch) {
     EntryId previous = new EntryId(first - 1, outline.termAt(first - 1));
-    return new Block(
+    return new BlockHeader(
         kind,
         segment.header().epoch(),
         position,
@@ -273,7 +274,7 @@ final class BlockWriter {
         batch.count(),
         (int) batch.byteLength(),
         Math.min(commit, previous.index()),
-        FrameBytes.headersCrc(batch, run));
+        FrameCursor.headersCrc(batch, run));
   }
 
   private void beginStaging() {
@@ -286,13 +287,13 @@ final class BlockWriter {
     }
   }
 
-  private void stage(Block block, EntryBatch batch) throws IOException {
-    if (staging.remaining() < Block.HEADER_BYTES + segment.header().alignment()) {
+  private void stage(BlockHeader block, EntryBatch batch) throws IOException {
+    if (staging.remaining() < BlockHeader.HEADER_BYTES + segment.header().alignment()) {
       flush();
     }
     int headerAt = staging.position();
     block.encode(staging);
-    Fields.update(headers, staging, headerAt, Block.HEADER_BYTES);
+    Fields.update(headers, staging, headerAt, BlockHeader.HEADER_BYTES);
     batch.writeTo(this::stageBytes);
     if (staging.remaining() < segment.header().alignment()) {
       flush();

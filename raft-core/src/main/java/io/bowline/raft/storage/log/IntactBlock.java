@@ -13,7 +13,7 @@ import java.util.List;
  * @param entries in these
  */
 record IntactBlock(
-    Block block,
+    BlockHeader block,
     List<TermRun> runs,
     List<EntryBatch.MembershipAt> memberships,
     long firstTime,
@@ -23,7 +23,7 @@ record IntactBlock(
     long blocks,
     long entries) {
   /** Anchors are not closer than this. */
-  static final int ANCHOR_STEP = LogIndex.ANCHOR_BYTES / 4;
+  static final int ANCHOR_STEP = SparseLogIndex.ANCHOR_BYTES / 4;
 
   /** A frame's index and its offset behind the block's header. */
   record Anchor(long index, int at) {}
@@ -32,7 +32,7 @@ record IntactBlock(
     return block.number();
   }
 
-  void walk(LogIndex.FrameVisitor visitor) {
+  void walk(SparseLogIndex.FrameVisitor visitor) {
     for (Anchor anchor : anchors) {
       visitor.frame(anchor.index(), anchor.at());
     }

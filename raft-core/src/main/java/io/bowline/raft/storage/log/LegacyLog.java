@@ -42,7 +42,7 @@ public final class LegacyLog {
   }
 
   private interface SegmentVisitor {
-    void visit(Path file, List<Block> blocks) throws IOException;
+    void visit(Path file, List<BlockHeader> blocks) throws IOException;
   }
 
   private final Disk disk = FileDisk.throughPageCache();
@@ -92,9 +92,9 @@ public final class LegacyLog {
     scan(
         (file, blocks) -> {
           try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-            for (Block block : blocks) {
+            for (BlockHeader block : blocks) {
               byte[] frames = new byte[block.byteLength()];
-              in.seek(block.offset() + Block.HEADER_BYTES);
+              in.seek(block.offset() + BlockHeader.HEADER_BYTES);
               in.readFully(frames);
               visitFrames(file, block, frames, visitor);
             }
@@ -102,7 +102,7 @@ public final class LegacyLog {
         });
   }
 
-  private void visitFrames(Path file, Block block, byte[] frames, EntryVisitor visitor)
+  private void visitFrames(Path file, BlockHeader block, byte[] frames, EntryVisitor visitor)
       throws IOException {
     Map.Entry<Long, Long> overwrite = overwrites.higherEntry(block.number());
     long end =
@@ -128,9 +128,9 @@ public final class LegacyLog {
     }
   }
 
-  private void track(Path file, List<Block> blocks) throws StorageException {
-    for (Block block : blocks) {
-      if (block.kind() == Block.Kind.OVERWRITE && block.first() <= last.index()) {
+  private void track(Path file, List<BlockHeader> blocks) throws StorageException {
+    for (BlockHeader block : blocks) {
+      if (block.kind() == BlockHeader.Kind.OVERWRITE && block.first() <= last.index()) {
         overwrites.values().removeIf(first -> first >= block.first());
         overwrites.put(block.number(), block.first());
       } else if (!block.previous().equals(last)) {
@@ -145,18 +145,18 @@ public final class LegacyLog {
     disk.scan(files, (file, open) -> visitor.visit(file, validBlocks(file, open)));
   }
 
-  private List<Block> validBlocks(Path file, DiskFile open) throws IOException {
+  private List<BlockHeader> validBlocks(Path file, DiskFile open) throws IOException {
     int number = files.indexOf(file) + 1;
-    if (!file.endsWith(NextSegment.name(number, NextSegment.LOG))) {
+    if (!file.endsWith(NextSegmentPreparer.name(number, NextSegmentPreparer.LOG))) {
       throw corrupt(file, "the preceding segment " + number + " is missing");
     }
-    SegmentScan scan = new SegmentScan(file, open, new SeenBlocks(), false);
+    SegmentScan scan = new SegmentScan(file, open, new ScannedBlockHeaders(), false);
     SegmentHeader header = scan.header();
-    List<Block> blocks = new ArrayList<>();
+    List<BlockHeader> blocks = new ArrayList<>();
     if (header == null) {
       scan.scanWithoutHeader(0);
     } else {
-      new SegmentCheck(file, header).requireOwn(number, owner);
+      new SegmentHeaderValidator(file, header).requireOwn(number, owner);
       scan.scan(header, null, intact -> blocks.add(intact.block()));
     }
     durableBlock = Math.max(durableBlock, scan.provenBlock());

@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a log back and decides which part of it is believed (durability D-a to D-h). Changes
- * nothing; damage and fencing refuse to start. {@link Reopening} goes on with the rest.
+ * nothing; damage and fencing refuse to start. {@link LogReopener} goes on with the rest.
  */
 final class RecoveryScan {
   private final Disk disk;
   private final Path directory;
   private final Identity identity;
-  private final OpenSegments before;
+  private final SegmentFileCache before;
   private final long snapshotIndex;
   private final long namedIndex;
-  private final SeenBlocks seen = new SeenBlocks();
-  private Replay replay;
+  private final ScannedBlockHeaders seen = new ScannedBlockHeaders();
+  private BlockReplayer replay;
 
   /** Every file so far, whatever is in it. */
   private final List<Path> read = new ArrayList<>();
@@ -36,9 +36,9 @@ final class RecoveryScan {
   private long settledBlock;
 
   private final List<Segment> segments = new ArrayList<>();
-  private final List<Damage> damages = new ArrayList<>();
+  private final List<LogCorruption> damages = new ArrayList<>();
 
-  private @Nullable Block lastHeader;
+  private @Nullable BlockHeader lastHeader;
   private long proven;
   private long highestNumber;
   private long highestTerm;
@@ -71,8 +71,8 @@ final class RecoveryScan {
     this.disk = disk;
     this.directory = directory;
     this.identity = identity;
-    this.before = new OpenSegments(disk);
-    this.replay = new Replay(new LogOutline(EntryId.ZERO, 0), before);
+    this.before = new SegmentFileCache(disk);
+    this.replay = new BlockReplayer(new TermAndMembershipIndex(EntryId.ZERO, 0), before);
     this.proven = durableBlock;
     this.highestNumber = usedBlock;
   }
@@ -97,7 +97,7 @@ final class RecoveryScan {
   private void requireWhole() throws StorageException {
     if (!damages.isEmpty()) {
       throw new StorageException(
-          Damage.text(damages)
+          LogCorruption.text(damages)
               + "; blocks up to "
               + proven
               + " are proven durable, so this is damage and not a torn tail; the node does not start"
@@ -107,7 +107,7 @@ final class RecoveryScan {
   }
 
   /** Reads everything, and says how much of it is whole; such a log is not reopened. */
-  LogRemains survey(long snapshotTerm) throws IOException {
+  RecoverableLog survey(long snapshotTerm) throws IOException {
     try {
       scan(snapshotTerm);
       replay.prove(Long.MAX_VALUE);
@@ -152,7 +152,7 @@ final class RecoveryScan {
   }
 
   private Path segment(long number) {
-    return directory.resolve(NextSegment.name(number, NextSegment.LOG));
+    return directory.resolve(NextSegmentPreparer.name(number, NextSegmentPreparer.LOG));
   }
 
   private void readSegment(Path path, SegmentScan scan, long number, boolean last)
@@ -166,7 +166,7 @@ final class RecoveryScan {
     if (header == null) {
       readWithoutHeader(number, scan, last);
     } else {
-      SegmentCheck check = new SegmentCheck(path, header);
+      SegmentHeaderValidator check = new SegmentHeaderValidator(path, header);
       check.requireOwn(number, identity);
       if (damages.isEmpty()) {
         check.requireChain(replay);
@@ -213,7 +213,7 @@ final class RecoveryScan {
     damages.clear();
     lastHeader = null;
     settledBlock = header.firstBlock() - 1;
-    replay = new Replay(new LogOutline(header.previous(), 0), before);
+    replay = new BlockReplayer(new TermAndMembershipIndex(header.previous(), 0), before);
   }
 
   /** durability F4: the last file is then an empty segment, unless a block in it says otherwise. */
@@ -224,12 +224,12 @@ final class RecoveryScan {
     }
   }
 
-  private Damage gone(long number, String why, @Nullable SegmentHeader next) {
+  private LogCorruption gone(long number, String why, @Nullable SegmentHeader next) {
     Path path = segment(number);
     long first =
         lastHeader == null ? 1 : lastHeader.commit() + 1; // durability D-g: what overwrote is gone
-    long last = next == null ? Damage.OPEN_END : next.first() - 1;
-    return new Damage.SpoiltSegment(path, first, last, why);
+    long last = next == null ? LogCorruption.OPEN_END : next.first() - 1;
+    return new LogCorruption.SpoiltSegment(path, first, last, why);
   }
 
   static StorageException refused(String what) {
@@ -251,7 +251,7 @@ final class RecoveryScan {
           gone(segment.header().number(), "it is sealed, but no footer of it is readable", null));
       return;
     }
-    for (Damage damage : scan.damages()) {
+    for (LogCorruption damage : scan.damages()) {
       if (damage.firstBlock() <= footer.lastBlock()) { // behind it recovery left a torn tail
         damages.add(damage);
       }
@@ -272,13 +272,13 @@ final class RecoveryScan {
         || last.entries() != footer.entries()
         || !replay.outline().last().equals(footer.last())) {
       damages.add(
-          new Damage.MissingBlocks(
+          new LogCorruption.MissingBlocks(
               segment.path(),
               footer.offset(),
               replay.appliedNumber() + 1,
               footer.lastBlock(),
-              Faulty.first(lastHeader, 0, 1, null),
-              Damage.OPEN_END));
+              FaultyIndexRanges.first(lastHeader, 0, 1, null),
+              LogCorruption.OPEN_END));
     }
   }
 
@@ -287,7 +287,7 @@ final class RecoveryScan {
     SegmentScan scan = tailScan;
     long whole = Math.max(settledBlock, replay.lastNumber());
     if (scan != null && damages.isEmpty() && whole < proven) {
-      for (Damage damage : scan.damages()) {
+      for (LogCorruption damage : scan.damages()) {
         if (damage.firstBlock() <= proven) {
           damages.add(damage);
         }
@@ -298,15 +298,15 @@ final class RecoveryScan {
     }
   }
 
-  private Damage lostTail(long firstBlock) {
+  private LogCorruption lostTail(long firstBlock) {
     Path path = segment(tailNumber);
-    return new Damage.MissingBlocks(
+    return new LogCorruption.MissingBlocks(
         path,
         tailScan == null ? 0 : tailScan.end(),
         firstBlock,
         proven,
-        Faulty.first(lastHeader, firstBlock, proven, null),
-        Damage.OPEN_END);
+        FaultyIndexRanges.first(lastHeader, firstBlock, proven, null),
+        LogCorruption.OPEN_END);
   }
 
   /**
@@ -325,7 +325,7 @@ final class RecoveryScan {
     }
   }
 
-  Replay replay() {
+  BlockReplayer replay() {
     return replay;
   }
 
@@ -367,7 +367,7 @@ final class RecoveryScan {
   /** What was found, for the operator. */
   RecoveryReport report() {
     List<String> findings = new ArrayList<>();
-    String name = "log/" + NextSegment.name(tailNumber, NextSegment.LOG);
+    String name = "log/" + NextSegmentPreparer.name(tailNumber, NextSegmentPreparer.LOG);
     if (tornBytes > 0) {
       findings.add(
           name

@@ -1,6 +1,6 @@
 package io.bowline.raft.storage.log;
 
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.GuardedLogger;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
  * a crash leaves is without a gap.
  */
 final class SealedSegments {
-  private static final GuardedLog LOG = GuardedLog.of(SealedSegments.class);
+  private static final GuardedLogger LOG = GuardedLogger.of(SealedSegments.class);
 
-  private final SpareFiles spares;
+  private final RecycledSegmentPool spares;
   private final Executor background;
-  private final LogIndex index;
-  private final OpenSegments files;
+  private final SparseLogIndex index;
+  private final SegmentFileCache files;
 
   /** Oldest first; the log stage's. */
   private final ArrayDeque<Segment> kept;
@@ -34,10 +34,10 @@ final class SealedSegments {
 
   SealedSegments(
       List<Segment> found,
-      SpareFiles spares,
+      RecycledSegmentPool spares,
       Executor background,
-      LogIndex index,
-      OpenSegments files) {
+      SparseLogIndex index,
+      SegmentFileCache files) {
     this.kept = new ArrayDeque<>(found);
     this.spares = spares;
     this.background = background;

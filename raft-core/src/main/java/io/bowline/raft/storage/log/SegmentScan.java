@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class SegmentScan {
   private final Path path;
-  private final Window window;
-  private final SeenBlocks seen;
+  private final FileReadWindow window;
+  private final ScannedBlockHeaders seen;
   private final boolean decodeMemberships;
   private final CRC32C crc = new CRC32C();
-  private final HeaderRun run = new HeaderRun();
+  private final FrameHeaderChecksum run = new FrameHeaderChecksum();
   private final CRC32C headers = new CRC32C();
-  private final List<Damage> damages = new ArrayList<>();
-  private @Nullable Block before;
+  private final List<LogCorruption> damages = new ArrayList<>();
+  private @Nullable BlockHeader before;
   private @Nullable SegmentFooter footer;
   private long highestNumber;
   private long provenBlock;
@@ -41,17 +41,17 @@ final class SegmentScan {
     void accept(IntactBlock block) throws StorageException;
   }
 
-  SegmentScan(Path path, DiskFile file, SeenBlocks seen) throws IOException {
+  SegmentScan(Path path, DiskFile file, ScannedBlockHeaders seen) throws IOException {
     this(path, file, seen, true);
   }
 
   /** Pass false for a {@link LegacyLog}, whose membership entries have a different layout. */
-  SegmentScan(Path path, DiskFile file, SeenBlocks seen, boolean decodeMemberships)
+  SegmentScan(Path path, DiskFile file, ScannedBlockHeaders seen, boolean decodeMemberships)
       throws IOException {
     this.decodeMemberships = decodeMemberships;
     this.seen = seen;
     this.path = path;
-    this.window = new Window(file);
+    this.window = new FileReadWindow(file);
   }
 
   /** The header, if it is intact. */
@@ -67,7 +67,7 @@ final class SegmentScan {
   }
 
   /** Reads all blocks; {@code previous} is the block before the segment's first one. */
-  void scan(SegmentHeader header, @Nullable Block previous, Sink sink) throws IOException {
+  void scan(SegmentHeader header, @Nullable BlockHeader previous, Sink sink) throws IOException {
     before = previous;
     end = header.alignment();
     long expected = header.firstBlock();
@@ -78,7 +78,7 @@ final class SegmentScan {
         offset += header.alignment();
         break;
       }
-      Block block = blockAt(offset, header.epoch());
+      BlockHeader block = blockAt(offset, header.epoch());
       if (block == null || block.number() < expected) {
         offset += header.alignment();
         continue;
@@ -112,7 +112,7 @@ final class SegmentScan {
   /** Collects evidence only, of a file whose header is not valid (durability F4). */
   void scanWithoutHeader(long numbersAbove) throws IOException {
     for (long offset = 0; offset < window.size(); offset += SegmentHeader.BYTES) {
-      Block block = window.load(offset, Block.HEADER_BYTES) ? decode(offset) : null;
+      BlockHeader block = window.load(offset, BlockHeader.HEADER_BYTES) ? decode(offset) : null;
       if (block != null && block.number() > numbersAbove) {
         note(block);
       }
@@ -133,11 +133,11 @@ final class SegmentScan {
     return found;
   }
 
-  private @Nullable Block blockAt(long offset, long epoch) throws IOException {
-    if (!window.load(offset, Block.HEADER_BYTES)) {
+  private @Nullable BlockHeader blockAt(long offset, long epoch) throws IOException {
+    if (!window.load(offset, BlockHeader.HEADER_BYTES)) {
       return null;
     }
-    Block block = decode(offset);
+    BlockHeader block = decode(offset);
     if (block == null || block.epoch() != epoch) {
       isUsedAgain |= block != null;
       return null;
@@ -146,32 +146,37 @@ final class SegmentScan {
     return block;
   }
 
-  private @Nullable Block decode(long offset) throws StorageException {
+  private @Nullable BlockHeader decode(long offset) throws StorageException {
     try {
-      return Block.decode(window.view(), window.at(offset), offset, crc);
+      return BlockHeader.decode(window.view(), window.at(offset), offset, crc);
     } catch (StorageException e) {
       throw new StorageException(path + ": " + e.getMessage(), e);
     }
   }
 
   /** A valid header is evidence of what it says was durable, whatever stands behind it. */
-  private void note(Block block) {
+  private void note(BlockHeader block) {
     seen.note(block);
     highestNumber = Math.max(highestNumber, block.number());
     provenBlock = Math.max(provenBlock, block.durableBlock());
     highestTerm = Math.max(highestTerm, block.last().term());
   }
 
-  private Damage missing(long offset, long from, long to, @Nullable Block next) {
-    return new Damage.MissingBlocks(
-        path, offset, from, to, Faulty.first(before, from, to, next), Faulty.last(next));
+  private LogCorruption missing(long offset, long from, long to, @Nullable BlockHeader next) {
+    return new LogCorruption.MissingBlocks(
+        path,
+        offset,
+        from,
+        to,
+        FaultyIndexRanges.first(before, from, to, next),
+        FaultyIndexRanges.last(next));
   }
 
   /** Verifies a block's frames; hands the block on if nothing before it was amiss either. */
-  private boolean readFrames(Block block, Sink sink) throws IOException {
-    if (!window.load(block.offset(), (long) Block.HEADER_BYTES + block.byteLength())) {
+  private boolean readFrames(BlockHeader block, Sink sink) throws IOException {
+    if (!window.load(block.offset(), (long) BlockHeader.HEADER_BYTES + block.byteLength())) {
       damages.add(
-          new Damage.SpoiltEntries(
+          new LogCorruption.SpoiltEntries(
               path,
               block.number(),
               block.first(),
@@ -179,12 +184,12 @@ final class SegmentScan {
               "the file ends at byte " + window.size() + ", before its entries do"));
       return false;
     }
-    FrameCheck frames = new FrameCheck(path, block, run, crc, decodeMemberships);
-    long framesAt = block.offset() + Block.HEADER_BYTES;
+    FrameVerifier frames = new FrameVerifier(path, block, run, crc, decodeMemberships);
+    long framesAt = block.offset() + BlockHeader.HEADER_BYTES;
     frames.read(window.bytes(), window.at(framesAt), framesAt);
     damages.addAll(frames.spoilt());
     if (damages.isEmpty()) {
-      Fields.update(headers, window.view(), window.at(block.offset()), Block.HEADER_BYTES);
+      Fields.update(headers, window.view(), window.at(block.offset()), BlockHeader.HEADER_BYTES);
       blocks++;
       entries += block.count();
       sink.accept(frames.block((int) headers.getValue(), blocks, entries));
@@ -195,7 +200,7 @@ final class SegmentScan {
   /**
    * What is wrong, front to back; the torn tail of an open segment looks so too (durability D-b).
    */
-  List<Damage> damages() {
+  List<LogCorruption> damages() {
     return damages;
   }
 
@@ -204,7 +209,7 @@ final class SegmentScan {
   }
 
   /** The newest valid block header. */
-  @Nullable Block lastBlock() {
+  @Nullable BlockHeader lastBlock() {
     return before;
   }
 

@@ -35,18 +35,18 @@ public final class SegmentedLog {
   private final Executor background;
   private final RandomGenerator random;
   private final Poison poison;
-  private final LogOutline outline;
-  private final LogIndex index;
-  private final OpenSegments files;
-  private final SpareFiles spares;
+  private final TermAndMembershipIndex outline;
+  private final SparseLogIndex index;
+  private final SegmentFileCache files;
+  private final RecycledSegmentPool spares;
   private final SealedSegments sealed;
 
-  private final ReadBack reader;
-  private final AppendRules rules;
+  private final EntryReader reader;
+  private final AppendValidator rules;
   private final BlockWriter writer;
-  private final NextSegment next;
-  private final Room room = new Room();
-  private final GroupSizes groups = new GroupSizes();
+  private final NextSegmentPreparer next;
+  private final FreeSpaceState room = new FreeSpaceState();
+  private final CommitSizeAverage groups = new CommitSizeAverage();
   private final AtomicBoolean preparing = new AtomicBoolean();
   private @Nullable Held held;
   private boolean closing;
@@ -62,7 +62,7 @@ public final class SegmentedLog {
   private record Held(Runnable again, Completion done) {}
 
   SegmentedLog(
-      DurableLog log,
+      RecoveredLog log,
       Disk disk,
       Path directory,
       StorageOptions options,
@@ -77,13 +77,14 @@ public final class SegmentedLog {
     this.poison = poison;
     this.outline = log.outline();
     this.index = log.index();
-    this.files = new OpenSegments(disk);
-    this.spares = new SpareFiles(disk, directory, poison);
+    this.files = new SegmentFileCache(disk);
+    this.spares = new RecycledSegmentPool(disk, directory, poison);
     this.sealed = new SealedSegments(log.sealed(), spares, background, index, files);
-    this.reader = new ReadBack(log.index(), files);
-    this.rules = new AppendRules(outline, reader);
+    this.reader = new EntryReader(log.index(), files);
+    this.rules = new AppendValidator(outline, reader);
     this.writer = log.writer();
-    this.next = new NextSegment(disk, directory, spares, writer.segment().header().number());
+    this.next =
+        new NextSegmentPreparer(disk, directory, spares, writer.segment().header().number());
     openBytes = writer.position();
   }
 
@@ -216,8 +217,8 @@ public final class SegmentedLog {
   private void startNext() throws IOException {
     SegmentHeader full = writer.segment().header();
     long number = full.number() + 1;
-    NextSegment.Ready ready = next.prepare(number, Zeros.FIRST_STEP);
-    Path path = directory.resolve(NextSegment.name(number, NextSegment.LOG));
+    NextSegmentPreparer.Ready ready = next.prepare(number, SegmentPreallocator.FIRST_STEP);
+    Path path = directory.resolve(NextSegmentPreparer.name(number, NextSegmentPreparer.LOG));
     WholeFile.publish(disk, ready.path(), path);
     next.used(number);
     writer.zeros().close();
@@ -258,11 +259,11 @@ public final class SegmentedLog {
   public void beginBehind(EntryId last, long time) throws IOException {
     SegmentHeader before = writer.segment().header();
     long number = before.number() + 1;
-    NextSegment.Ready ready = next.prepare(number, Zeros.FIRST_STEP);
+    NextSegmentPreparer.Ready ready = next.prepare(number, SegmentPreallocator.FIRST_STEP);
     writer.zeros().close();
     writer.file().close();
     seal(writer.segment());
-    Path begun = directory.resolve(NextSegment.name(number, NextSegment.LOG));
+    Path begun = directory.resolve(NextSegmentPreparer.name(number, NextSegmentPreparer.LOG));
     SegmentHeader header =
         before.successor(random.nextLong(), writer.lastBlock() + 1, last.index() + 1, last);
     writer.startSegment(new Segment(begun, header), ready.file(), ready.zeros());
@@ -289,12 +290,14 @@ public final class SegmentedLog {
 
   /** Of the next segment, before its first block. */
   private long firstZeros() {
-    return groups.areLarge() ? Zeros.FIRST_STEP : Math.min(writer.zeros().step(), segmentBytes);
+    return groups.areLarge()
+        ? SegmentPreallocator.FIRST_STEP
+        : Math.min(writer.zeros().step(), segmentBytes);
   }
 
   /** Lets the background make room before it is needed. */
   private void prepareAhead() {
-    Zeros zeros = writer.zeros();
+    SegmentPreallocator zeros = writer.zeros();
     boolean zerosWanted =
         !groups.areLarge() && zeros.reached() < segmentBytes && zeros.isShort(writer.position());
     boolean nextWanted = writer.position() > segmentBytes / 2 && !next.isReady();
@@ -316,7 +319,7 @@ public final class SegmentedLog {
     }
   }
 
-  private void prepare(@Nullable Zeros zeros, long nextNumber, long firstZeros) {
+  private void prepare(@Nullable SegmentPreallocator zeros, long nextNumber, long firstZeros) {
     try {
       if (zeros != null) {
         zeros.takeStep(segmentBytes);

@@ -26,12 +26,12 @@ import java.util.random.RandomGenerator;
  * <p>Guarded by {@link SharedLog#fenceLock}.
  */
 final class ReplicaIdentities {
-  private final Head head;
-  private final Values values;
+  private final SharedLogManifest head;
+  private final LatestMetadataRecords values;
   private final RandomGenerator random;
   private long prefix;
 
-  ReplicaIdentities(Head head, Values values, RandomGenerator random) {
+  ReplicaIdentities(SharedLogManifest head, LatestMetadataRecords values, RandomGenerator random) {
     this.head = head;
     this.values = values;
     this.random = random;
@@ -54,10 +54,10 @@ final class ReplicaIdentities {
 
   private List<Identity> stored() {
     List<Identity> identities = new ArrayList<>();
-    for (Incarnation owner : values.owners(Kind.IDENTITY)) {
-      byte[] content = values.get(owner, Kind.IDENTITY);
+    for (Incarnation owner : values.owners(RecordKind.IDENTITY)) {
+      byte[] content = values.get(owner, RecordKind.IDENTITY);
       if (content != null) {
-        identities.add(Forms.identity(content, head, owner));
+        identities.add(MetadataCodec.identity(content, head, owner));
       }
     }
     return identities;
@@ -75,29 +75,30 @@ final class ReplicaIdentities {
   }
 
   /** Durably fences all replicas with the given prefix. They share one block, so it is atomic. */
-  void fence(long copiedPrefix, String reason, GroupCommit commit) throws StorageException {
+  void fence(long copiedPrefix, String reason, GroupCommitWriter commit) throws StorageException {
     if (prefix == copiedPrefix) {
       prefix = drawPrefix();
     }
     Map<Incarnation, byte[]> fenced = new LinkedHashMap<>();
     for (Identity identity : stored()) {
       if (identity.incarnation().high() == copiedPrefix && !identity.fenced()) {
-        fenced.put(identity.incarnation(), Forms.encode(identity.fencedBecause(reason)));
+        fenced.put(identity.incarnation(), MetadataCodec.encode(identity.fencedBecause(reason)));
       }
     }
     if (fenced.isEmpty()) {
       return;
     }
-    Consumer<Staging> records =
+    Consumer<BlockBuilder> records =
         block ->
             fenced.forEach(
                 (owner, content) -> {
                   // A record for a replica that was destroyed meanwhile would revive it.
-                  if (values.get(owner, Kind.IDENTITY) != null) {
-                    values.put(block, owner, Kind.IDENTITY, content);
+                  if (values.get(owner, RecordKind.IDENTITY) != null) {
+                    values.put(block, owner, RecordKind.IDENTITY, content);
                   }
                 });
-    int bytes = fenced.values().stream().mapToInt(one -> Kind.HEADER_BYTES + one.length).sum();
-    commit.await(new Write(null, bytes, records, true, any -> {}));
+    int bytes =
+        fenced.values().stream().mapToInt(one -> RecordKind.HEADER_BYTES + one.length).sum();
+    commit.await(new PendingWrite(null, bytes, records, true, any -> {}));
   }
 }

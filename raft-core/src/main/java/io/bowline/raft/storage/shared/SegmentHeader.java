@@ -19,7 +19,7 @@ record SegmentHeader(long directory, long number, long epoch, long firstBlock, l
   private static final int CRC = 48;
 
   ByteBuffer encode() {
-    ByteBuffer out = Fields.buffer(Block.PAGE);
+    ByteBuffer out = Fields.buffer(BlockHeader.PAGE);
     out.putLong(MAGIC)
         .putLong(directory)
         .putLong(number)

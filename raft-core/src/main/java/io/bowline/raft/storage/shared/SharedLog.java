@@ -4,7 +4,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.ErrorClassifyingDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * (docs/design/host-directory.md). Safe from any thread; its methods block in the disk.
  */
 public final class SharedLog implements AutoCloseable {
-  private static final GuardedLog LOG = GuardedLog.of(SharedLog.class);
+  private static final GuardedLogger LOG = GuardedLogger.of(SharedLog.class);
   private static final String SNAPSHOTS = "snapshots";
 
   /** A second lock file, which keeps other processes out after someone has deleted LOCK. */
@@ -50,10 +50,10 @@ public final class SharedLog implements AutoCloseable {
    */
   public record World(Disk disk, Executor writer, Executor background, RandomGenerator random) {}
 
-  final Segments segments;
-  final Contents contents;
-  final GroupCommit commit;
-  final Start start;
+  final SegmentFiles segments;
+  final LiveRecordIndex contents;
+  final GroupCommitWriter commit;
+  final SharedLogRecovery start;
 
   final ReplicaIdentities identities;
 
@@ -63,17 +63,17 @@ public final class SharedLog implements AutoCloseable {
    */
   final ReadWriteLock fenceLock = new ReentrantReadWriteLock();
 
-  private final OpenSegment open;
-  private final Cleaner cleaner;
+  private final ActiveSegment open;
+  private final SegmentCleaner cleaner;
   private final Closeable lock;
   private final long segmentBytes;
 
   /** The groups that are open, or are being opened or destroyed; guarded by itself. */
-  private final Map<GroupId, Optional<SharedStorage>> taken = new TreeMap<>();
+  private final Map<GroupId, Optional<SharedGroupStorage>> taken = new TreeMap<>();
 
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  private SharedLog(Segments segments, Closeable lock, World world, long segmentBytes)
+  private SharedLog(SegmentFiles segments, Closeable lock, World world, long segmentBytes)
       throws IOException {
     this.segments = segments;
     this.lock = lock;
@@ -84,12 +84,13 @@ public final class SharedLog implements AutoCloseable {
             return world.random().nextLong();
           }
         };
-    this.start = new Start(segments);
+    this.start = new SharedLogRecovery(segments);
     this.contents = start.read();
     this.identities = new ReplicaIdentities(segments.head(), contents.values, random);
     this.open = start.reopen(segmentBytes, random);
-    this.commit = new GroupCommit(open, world.writer(), new Heard());
-    this.cleaner = new Cleaner(segments, open, contents, commit, world.background(), segmentBytes);
+    this.commit = new GroupCommitWriter(open, world.writer(), new Heard());
+    this.cleaner =
+        new SegmentCleaner(segments, open, contents, commit, world.background(), segmentBytes);
   }
 
   /**
@@ -104,16 +105,16 @@ public final class SharedLog implements AutoCloseable {
     try {
       // Refuse a wrong directory before writing to it. The check is repeated under the lock.
       readHead(disk, directory, cluster, node);
-      disk.createDirectories(directory.resolve(Segments.LOG));
+      disk.createDirectories(directory.resolve(SegmentFiles.LOG));
       Closeable lock = lock(disk, directory, "node " + node);
       SharedLog log = null;
       try {
-        Head found = readHead(disk, directory, cluster, node);
+        SharedLogManifest found = readHead(disk, directory, cluster, node);
         long nonce = world.random().nextLong();
-        Head head =
+        SharedLogManifest head =
             found != null
                 ? found.started(nonce)
-                : new Head(
+                : new SharedLogManifest(
                     cluster,
                     node,
                     world.random().nextLong(),
@@ -123,7 +124,8 @@ public final class SharedLog implements AutoCloseable {
                     0);
         List<String> snapshotOwners = disk.list(directory.resolve(SNAPSHOTS));
         log =
-            new SharedLog(new Segments(disk, directory, head), lock, world, options.segmentBytes());
+            new SharedLog(
+                new SegmentFiles(disk, directory, head), lock, world, options.segmentBytes());
         log.removeSnapshotsOfTheDestroyed(snapshotOwners);
         return log;
       } finally {
@@ -139,7 +141,7 @@ public final class SharedLog implements AutoCloseable {
   /** Returns whether {@code directory} has an identity file. Writes nothing. */
   public static boolean exists(Disk disk, Path directory) throws StorageException {
     try {
-      return disk.exists(directory.resolve(Head.NAME));
+      return disk.exists(directory.resolve(SharedLogManifest.NAME));
     } catch (IOException e) {
       throw StorageException.of(directory + " cannot be read", e);
     }
@@ -161,16 +163,17 @@ public final class SharedLog implements AutoCloseable {
   }
 
   /** Reads and checks the identity file; returns null if the directory is new. */
-  private static @Nullable Head readHead(Disk disk, Path directory, ClusterId cluster, NodeId node)
-      throws IOException {
+  private static @Nullable SharedLogManifest readHead(
+      Disk disk, Path directory, ClusterId cluster, NodeId node) throws IOException {
     if (!exists(disk, directory)) {
       if (!disk.list(directory.resolve(SNAPSHOTS)).isEmpty()) {
-        throw Segments.damage(
-            directory.resolve(Head.NAME), "the file is missing, but the directory holds snapshots");
+        throw SegmentFiles.damage(
+            directory.resolve(SharedLogManifest.NAME),
+            "the file is missing, but the directory holds snapshots");
       }
       return null;
     }
-    Head found = Head.read(disk, directory);
+    SharedLogManifest found = SharedLogManifest.read(disk, directory);
     Identity.requireSame(directory.toString(), "cluster", found.cluster().value(), cluster.value());
     Identity.requireSame(directory.toString(), "node", found.node().value(), node.value());
     return found;
@@ -198,12 +201,12 @@ public final class SharedLog implements AutoCloseable {
 
   /** Where that group is kept, or would be. */
   public StorageProvider place(GroupId group) {
-    return new SharedPlace(this, group);
+    return new SharedStorageProvider(this, group);
   }
 
   /** Whether that is a {@link #place} of any shared log. */
   public static boolean isShared(@Nullable StorageProvider place) {
-    return place instanceof SharedPlace;
+    return place instanceof SharedStorageProvider;
   }
 
   /** Of all segments. */
@@ -225,14 +228,14 @@ public final class SharedLog implements AutoCloseable {
   public void destroy(GroupId group) throws StorageException {
     take(group);
     try {
-      GroupLog log = contents.group(group);
+      GroupLogIndex log = contents.group(group);
       if (log != null) {
-        Consumer<Staging> record =
+        Consumer<BlockBuilder> record =
             block -> {
-              block.add(Kind.DESTROYED, log.owner, new byte[0]);
+              block.add(RecordKind.DESTROYED, log.owner, new byte[0]);
               contents.remove(group, log);
             };
-        commit.await(new Write(log.owner, Kind.HEADER_BYTES, record, true, any -> {}));
+        commit.await(new PendingWrite(log.owner, RecordKind.HEADER_BYTES, record, true, any -> {}));
         removeSnapshots(log.owner.toString());
         cleaner.look();
       }
@@ -283,7 +286,7 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  void opened(GroupId group, SharedStorage storage) {
+  void opened(GroupId group, SharedGroupStorage storage) {
     synchronized (taken) {
       taken.put(group, Optional.of(storage));
     }
@@ -295,7 +298,7 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  private List<SharedStorage> opened() {
+  private List<SharedGroupStorage> opened() {
     synchronized (taken) {
       return taken.values().stream().flatMap(Optional::stream).toList();
     }
@@ -326,7 +329,7 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  private final class Heard implements GroupCommit.Listener {
+  private final class Heard implements GroupCommitWriter.Listener {
     @Override
     public void room(@Nullable IOException lack) {
       opened().forEach(storage -> storage.room(lack));

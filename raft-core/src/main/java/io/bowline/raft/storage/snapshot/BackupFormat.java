@@ -97,7 +97,7 @@ public final class BackupFormat {
     all.update(header);
     long length = length(little(header));
     for (long at = 0; at < length; ) {
-      byte[] part = next(backup, (int) Math.min(SnapshotChunk.MOST_BYTES, length - at));
+      byte[] part = next(backup, (int) Math.min(SnapshotChunkHeader.MOST_BYTES, length - at));
       all.update(part);
       to.write(ByteBuffer.wrap(part), at);
       at += part.length;

@@ -7,7 +7,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NewerFormatException;
@@ -33,7 +33,7 @@ public final class SnapshotFiles {
   /** Their place in a node's directory. */
   public static final String DIRECTORY = "snapshots";
 
-  private static final GuardedLog LOG = GuardedLog.of(SnapshotFiles.class);
+  private static final GuardedLogger LOG = GuardedLogger.of(SnapshotFiles.class);
 
   /** The log reaches back to the older one: if the newest rots, the state is built from that. */
   private static final int KEPT = 2;
@@ -43,7 +43,7 @@ public final class SnapshotFiles {
   private final Disk disk;
   private final Path directory;
   private final long reserveBytes;
-  private final SnapshotIntake intake;
+  private final SnapshotReceiver intake;
 
   /** By name, oldest first. */
   private final List<String> names = new ArrayList<>();
@@ -62,7 +62,7 @@ public final class SnapshotFiles {
     this.disk = disk;
     this.directory = directory;
     this.reserveBytes = reserveBytes;
-    this.intake = new SnapshotIntake(this, disk, directory);
+    this.intake = new SnapshotReceiver(this, disk, directory);
     for (String name : disk.list(directory)) {
       if (idOf(name) != null) {
         names.add(name);

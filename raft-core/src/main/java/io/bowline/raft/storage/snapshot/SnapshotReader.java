@@ -7,7 +7,7 @@ import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.storage.snapshot.SnapshotChunk.Kind;
+import io.bowline.raft.storage.snapshot.SnapshotChunkHeader.Kind;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,7 +33,7 @@ public final class SnapshotReader implements Closeable {
   private final SnapshotMeta meta;
 
   /** The chunk whose payload remains in the buffer. */
-  private SnapshotChunk at;
+  private SnapshotChunkHeader at;
 
   private long sessionBytes;
   private long stateBytes;
@@ -47,13 +47,13 @@ public final class SnapshotReader implements Closeable {
     this.fileBytes = file.size();
     this.pace = pace;
     this.whenClosed = whenClosed;
-    this.chunk = Fields.buffer((int) Math.min(SnapshotChunk.MOST_BYTES, fileBytes));
+    this.chunk = Fields.buffer((int) Math.min(SnapshotChunkHeader.MOST_BYTES, fileBytes));
     this.at = chunkAt(0);
     if (at.kind() != Kind.META) {
       throw damaged(new IOException("it begins with a chunk of kind " + at.kind()));
     }
     try {
-      this.meta = SnapshotRecords.decode(at.id(), chunk);
+      this.meta = SnapshotMetadataCodec.decode(at.id(), chunk);
     } catch (IOException e) {
       throw damaged(e);
     }
@@ -106,9 +106,9 @@ public final class SnapshotReader implements Closeable {
     if (offset == fileBytes) {
       return Payload.EMPTY;
     }
-    byte[] bytes = new byte[(int) Math.min(SnapshotChunk.MOST_BYTES, fileBytes - offset)];
+    byte[] bytes = new byte[(int) Math.min(SnapshotChunkHeader.MOST_BYTES, fileBytes - offset)];
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-    SnapshotChunk read = SnapshotChunk.decode(in, file.read(in, offset), offset, crc);
+    SnapshotChunkHeader read = SnapshotChunkHeader.decode(in, file.read(in, offset), offset, crc);
     if (!read.id().equals(meta.id())) {
       throw new IOException(name + ": the chunk at byte " + offset + " is of another one");
     }
@@ -123,7 +123,7 @@ public final class SnapshotReader implements Closeable {
   }
 
   private void advance() throws IOException {
-    SnapshotChunk before = at;
+    SnapshotChunkHeader before = at;
     at = chunkAt(before.end());
     boolean follows =
         at.id().equals(before.id())
@@ -142,23 +142,23 @@ public final class SnapshotReader implements Closeable {
   }
 
   private void requireEnd() throws IOException {
-    SnapshotRecords.Totals totals = SnapshotRecords.Totals.decode(chunk);
-    SnapshotRecords.Totals seen = new SnapshotRecords.Totals(sessionBytes, stateBytes);
+    SnapshotMetadataCodec.Totals totals = SnapshotMetadataCodec.Totals.decode(chunk);
+    SnapshotMetadataCodec.Totals seen = new SnapshotMetadataCodec.Totals(sessionBytes, stateBytes);
     if (!totals.equals(seen) || at.end() != fileBytes) {
       throw damaged(new IOException("it holds " + seen + ", its footer says " + totals));
     }
   }
 
-  private SnapshotChunk chunkAt(long position) throws IOException {
-    SnapshotChunk read;
+  private SnapshotChunkHeader chunkAt(long position) throws IOException {
+    SnapshotChunkHeader read;
     try {
       chunk.clear();
       int found = file.read(chunk, position);
-      read = SnapshotChunk.decode(chunk, found, position, crc);
+      read = SnapshotChunkHeader.decode(chunk, found, position, crc);
     } catch (IOException e) {
       throw damaged(e);
     }
-    int begin = SnapshotChunk.HEADER_BYTES;
+    int begin = SnapshotChunkHeader.HEADER_BYTES;
     chunk.position(begin).limit(begin + read.payloadBytes());
     pace.moved((int) (read.end() - position));
     return read;

@@ -5,7 +5,7 @@ import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.storage.snapshot.SnapshotChunk.Kind;
+import io.bowline.raft.storage.snapshot.SnapshotChunkHeader.Kind;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -29,7 +29,7 @@ public final class SnapshotWriter implements Closeable {
   private final CRC32C crc = new CRC32C();
 
   /** Room for the header, and the payload so far. */
-  private final ByteBuffer chunk = DiskFile.memory(SnapshotChunk.MOST_BYTES);
+  private final ByteBuffer chunk = DiskFile.memory(SnapshotChunkHeader.MOST_BYTES);
 
   private long position;
   private long sessionBytes;
@@ -46,8 +46,8 @@ public final class SnapshotWriter implements Closeable {
     this.meta = meta;
     this.file = file;
     this.pace = pace;
-    chunk.position(SnapshotChunk.HEADER_BYTES);
-    write(Kind.META, SnapshotRecords.encode(meta));
+    chunk.position(SnapshotChunkHeader.HEADER_BYTES);
+    write(Kind.META, SnapshotMetadataCodec.encode(meta));
   }
 
   /** What the snapshot stands for. */
@@ -103,7 +103,7 @@ public final class SnapshotWriter implements Closeable {
   public void publish() throws StorageException {
     try {
       endSection();
-      write(Kind.END, new SnapshotRecords.Totals(sessionBytes, stateBytes).encode());
+      write(Kind.END, new SnapshotMetadataCodec.Totals(sessionBytes, stateBytes).encode());
       file.force();
       end();
       files.publish(pace);
@@ -123,12 +123,13 @@ public final class SnapshotWriter implements Closeable {
   }
 
   private void writeChunk(Kind kind) throws IOException {
-    int payload = chunk.position() - SnapshotChunk.HEADER_BYTES;
-    int sum = Fields.checksum(chunk, SnapshotChunk.HEADER_BYTES, payload, crc);
+    int payload = chunk.position() - SnapshotChunkHeader.HEADER_BYTES;
+    int sum = Fields.checksum(chunk, SnapshotChunkHeader.HEADER_BYTES, payload, crc);
     int compression = kind == Kind.STATE ? stateCompression : 0;
-    SnapshotChunk header = new SnapshotChunk(kind, compression, meta.id(), position, payload, sum);
+    SnapshotChunkHeader header =
+        new SnapshotChunkHeader(kind, compression, meta.id(), position, payload, sum);
     header.encode(chunk, crc);
-    int whole = SnapshotChunk.paddedBytes(payload);
+    int whole = SnapshotChunkHeader.paddedBytes(payload);
     while (chunk.position() < whole) {
       chunk.put((byte) 0);
     }
@@ -137,7 +138,7 @@ public final class SnapshotWriter implements Closeable {
     }
     file.write(chunk.slice(0, whole), position);
     position += whole;
-    chunk.clear().position(SnapshotChunk.HEADER_BYTES);
+    chunk.clear().position(SnapshotChunkHeader.HEADER_BYTES);
     pace.moved(whole);
   }
 
@@ -197,7 +198,7 @@ public final class SnapshotWriter implements Closeable {
     }
 
     void flushChunk() throws IOException {
-      int payload = chunk.position() - SnapshotChunk.HEADER_BYTES;
+      int payload = chunk.position() - SnapshotChunkHeader.HEADER_BYTES;
       if (payload > 0) {
         if (kind == Kind.STATE) {
           stateBytes += payload;

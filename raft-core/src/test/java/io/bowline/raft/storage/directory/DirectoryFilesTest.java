@@ -51,13 +51,13 @@ class DirectoryFilesTest {
           new Identity.Past(
               true, List.of(new Identity.Recovered(new FoundingId(5, 6), new EntryId(7, 8)))),
           "a copy");
-  private static final BallotSlot SLOT =
-      new BallotSlot(
+  private static final TermVoteSlot SLOT =
+      new TermVoteSlot(
           7,
           Fixture.CLUSTER,
           OWN,
           new Ballot(3, Fixture.OTHER),
-          new Hints(11, 12, new EntryId(13, 2), 14, 15));
+          new LogRecoveryHints(11, 12, new EntryId(13, 2), 14, 15));
 
   /** With that number there, and the checksum at its end made right. */
   private static byte[] with(byte[] whole, int at, int value) {
@@ -99,8 +99,8 @@ class DirectoryFilesTest {
     return bytes;
   }
 
-  private static @Nullable BallotSlot slot(byte[] bytes, int place) throws StorageException {
-    return BallotSlot.decode(FILE, ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN), place);
+  private static @Nullable TermVoteSlot slot(byte[] bytes, int place) throws StorageException {
+    return TermVoteSlot.decode(FILE, ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN), place);
   }
 
   @Test

@@ -38,8 +38,8 @@ public final class Fixture {
   public static final Peer OTHER = new Peer(NodeId.of("n2"), new Incarnation(7, 8));
   public static final Path DIRECTORY = Path.of("/data/n1");
   public static final Path IDENTITY = DIRECTORY.resolve(IdentityFile.NAME);
-  public static final Path BALLOT = DIRECTORY.resolve(BallotFile.NAME);
-  public static final Path BALLOT_COPY = DIRECTORY.resolve(BallotFile.COPY);
+  public static final Path BALLOT = DIRECTORY.resolve(TermVoteFile.NAME);
+  public static final Path BALLOT_COPY = DIRECTORY.resolve(TermVoteFile.COPY);
   public static final Path LOG = DIRECTORY.resolve("log");
   public static final StorageOptions SMALL = StorageOptions.defaults().withSegmentBytes(64 << 10);
 

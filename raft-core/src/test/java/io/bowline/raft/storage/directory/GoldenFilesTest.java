@@ -44,8 +44,8 @@ class GoldenFilesTest {
           Map.of(
               "identity", DIRECTORY.resolve(IdentityFile.NAME),
               "peers", DIRECTORY.resolve(PeersFile.NAME),
-              "ballot", DIRECTORY.resolve(BallotFile.NAME),
-              "ballot.copy", DIRECTORY.resolve(BallotFile.COPY),
+              "ballot", DIRECTORY.resolve(TermVoteFile.NAME),
+              "ballot.copy", DIRECTORY.resolve(TermVoteFile.COPY),
               "segment-sealed", segment(1),
               "segment-open", segment(2)));
 

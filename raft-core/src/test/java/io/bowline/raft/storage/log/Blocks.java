@@ -15,11 +15,11 @@ final class Blocks {
   private Blocks() {}
 
   /** All headers at multiples of 512 bytes that are intact. */
-  static List<Block> of(byte[] segment) throws IOException {
+  static List<BlockHeader> of(byte[] segment) throws IOException {
     ByteBuffer in = ByteBuffer.wrap(segment).order(ByteOrder.LITTLE_ENDIAN);
-    List<Block> blocks = new ArrayList<>();
-    for (int at = 512; at + Block.HEADER_BYTES <= segment.length; at += 512) {
-      Block block = Block.decode(in, at, at, new CRC32C());
+    List<BlockHeader> blocks = new ArrayList<>();
+    for (int at = 512; at + BlockHeader.HEADER_BYTES <= segment.length; at += 512) {
+      BlockHeader block = BlockHeader.decode(in, at, at, new CRC32C());
       if (block != null) {
         blocks.add(block);
       }
@@ -27,12 +27,12 @@ final class Blocks {
     return blocks;
   }
 
-  static List<Block> of(CrashDisk disk, long segment) throws IOException {
+  static List<BlockHeader> of(CrashDisk disk, long segment) throws IOException {
     return of(disk.content(Fixture.segment(segment)));
   }
 
   /** Puts another header into the place of a block's, its checksum right. */
-  static void replace(CrashDisk disk, long segment, Block block) {
+  static void replace(CrashDisk disk, long segment, BlockHeader block) {
     Path path = Fixture.segment(segment);
     byte[] bytes = disk.content(path).clone();
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);

@@ -69,7 +69,7 @@ class DamagedLogTest {
   @Test
   void aTornBlockThatALaterOneProvesDurableIsDamage() throws Exception {
     CrashDisk disk = fiveBlocks();
-    Block fourth = Blocks.of(disk, 1).get(3);
+    BlockHeader fourth = Blocks.of(disk, 1).get(3);
     Blocks.zero(disk, segment(1), fourth.offset() + 512, fourth.end());
 
     assertRefused(
@@ -83,8 +83,8 @@ class DamagedLogTest {
   @Test
   void aBitInAPayloadMakesExactlyThatIndexFaulty() throws Exception {
     CrashDisk disk = fiveBlocks();
-    Block fourth = Blocks.of(disk, 1).get(3);
-    long secondFrame = fourth.offset() + Block.HEADER_BYTES + 340;
+    BlockHeader fourth = Blocks.of(disk, 1).get(3);
+    long secondFrame = fourth.offset() + BlockHeader.HEADER_BYTES + 340;
     Blocks.flip(disk, segment(1), secondFrame + 40 + 7);
 
     assertRefused(
@@ -94,8 +94,8 @@ class DamagedLogTest {
   @Test
   void aBitInASealedSegmentsPayloadIsDamage() throws Exception {
     CrashDisk disk = threeSegments();
-    Block second = Blocks.of(disk, 1).get(1);
-    Blocks.flip(disk, segment(1), second.offset() + Block.HEADER_BYTES + 40);
+    BlockHeader second = Blocks.of(disk, 1).get(1);
+    Blocks.flip(disk, segment(1), second.offset() + BlockHeader.HEADER_BYTES + 40);
 
     assertRefused(disk, segment(1).toString(), "the payload of 11@1", "index 11 is faulty");
   }
@@ -103,7 +103,7 @@ class DamagedLogTest {
   @Test
   void aBitInASealedSegmentsBlockHeaderMakesItsIndexesFaulty() throws Exception {
     CrashDisk disk = threeSegments();
-    Block second = Blocks.of(disk, 1).get(1);
+    BlockHeader second = Blocks.of(disk, 1).get(1);
     Blocks.flip(disk, segment(1), second.offset() + 30);
 
     assertRefused(
@@ -113,7 +113,7 @@ class DamagedLogTest {
   @Test
   void everyBitOfADurableBlockIsNoticed() throws Exception {
     CrashDisk whole = fiveBlocks();
-    Block third = Blocks.of(whole, 1).get(2);
+    BlockHeader third = Blocks.of(whole, 1).get(2);
     for (long at = third.offset(); at < third.end(); at++) {
       CrashDisk disk = whole.copy();
       Blocks.flip(disk, segment(1), at);
@@ -124,9 +124,9 @@ class DamagedLogTest {
   @Test
   void aHugeLengthInADurableBlockIsDamage() throws Exception {
     CrashDisk disk = fiveBlocks();
-    Block third = Blocks.of(disk, 1).get(2);
-    Block huge =
-        new Block(
+    BlockHeader third = Blocks.of(disk, 1).get(2);
+    BlockHeader huge =
+        new BlockHeader(
             third.kind(),
             third.epoch(),
             third.offset(),
@@ -313,7 +313,7 @@ class DamagedLogTest {
   @Test
   void anOverwritingBlockThatRotsMakesWhatItOverwroteFaulty() throws Exception {
     CrashDisk disk = fiveBlocks();
-    Block overwriting = Blocks.of(disk, 1).get(2);
+    BlockHeader overwriting = Blocks.of(disk, 1).get(2);
     Blocks.flip(disk, segment(1), overwriting.offset() + 9);
 
     // 3 and 4 stood before the gap too, with other content, which must not pass for whole
@@ -351,7 +351,7 @@ class DamagedLogTest {
   @Test
   void aSealedSegmentWithoutItsFooterIsDamage() throws Exception {
     CrashDisk disk = threeSegments();
-    Block last = Blocks.of(disk, 1).get(Blocks.of(disk, 1).size() - 1);
+    BlockHeader last = Blocks.of(disk, 1).get(Blocks.of(disk, 1).size() - 1);
     Blocks.flip(disk, segment(1), Segment.align(last.end(), 512) + 8);
 
     assertRefused(disk, segment(1).toString(), "no footer of it is readable");

@@ -60,15 +60,15 @@ class DescriptorsTest {
     }
     assertThat(disk.most()).isLessThanOrEqualTo(BESIDE_READS);
     assertThat(contents(storage)).hasSize(300);
-    assertThat(disk.most()).isLessThanOrEqualTo(BESIDE_READS + OpenSegments.MOST);
+    assertThat(disk.most()).isLessThanOrEqualTo(BESIDE_READS + SegmentFileCache.MOST);
     storage.close();
     assertThat(disk.open()).isZero();
 
     RaftStorage again = resume(disk, 2);
     assertThat(again.report().segments()).isGreaterThanOrEqualTo(300);
-    assertThat(disk.most()).isLessThanOrEqualTo(BESIDE_READS + OpenSegments.MOST);
+    assertThat(disk.most()).isLessThanOrEqualTo(BESIDE_READS + SegmentFileCache.MOST);
     assertThat(contents(again)).hasSize(300);
-    assertThat(disk.most()).isLessThanOrEqualTo(BESIDE_READS + OpenSegments.MOST);
+    assertThat(disk.most()).isLessThanOrEqualTo(BESIDE_READS + SegmentFileCache.MOST);
     again.close();
     assertThat(disk.open()).isZero();
   }
@@ -76,7 +76,7 @@ class DescriptorsTest {
   @Test
   void aHundredAndFiftyStartsNeedNoMoreThanTheFirst() throws Exception {
     CountingDisk disk = new CountingDisk(new CrashDisk());
-    disk.limitTo(BESIDE_READS + OpenSegments.MOST);
+    disk.limitTo(BESIDE_READS + SegmentFileCache.MOST);
     RaftStorage storage = Fixture.bootstrap(disk, SMALL);
     for (int start = 1; start <= 150; start++) {
       saveBallot(storage, start);
@@ -102,7 +102,7 @@ class DescriptorsTest {
       append(storage, Entries.batch(i, 1, 1, ONE_A_SEGMENT));
     }
     assertThat(contents(storage)).hasSize(40);
-    int twice = 2 * (BESIDE_READS + OpenSegments.MOST); // past the page cache and through it
+    int twice = 2 * (BESIDE_READS + SegmentFileCache.MOST); // past the page cache and through it
     assertThat(openIn(self, directory)).isLessThanOrEqualTo(twice);
     storage.close();
     assertThat(openIn(self, directory)).isZero();
@@ -234,6 +234,6 @@ class DescriptorsTest {
       reader.join();
     }
     assertThat(failures).isEmpty();
-    assertThat(disk.most()).isLessThanOrEqualTo(BESIDE_READS + OpenSegments.MOST + 4);
+    assertThat(disk.most()).isLessThanOrEqualTo(BESIDE_READS + SegmentFileCache.MOST + 4);
   }
 }

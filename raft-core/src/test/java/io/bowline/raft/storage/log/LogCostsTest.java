@@ -80,7 +80,8 @@ class LogCostsTest {
     long before = files.written();
     Fixture.append(
         storage,
-        Entries.batch(++last, 1, 1, kibibytes * KIB - Block.HEADER_BYTES - Frame.HEADER_BYTES));
+        Entries.batch(
+            ++last, 1, 1, kibibytes * KIB - BlockHeader.HEADER_BYTES - Frame.HEADER_BYTES));
     return files.written() - before;
   }
 
@@ -92,7 +93,7 @@ class LogCostsTest {
 
   private List<String> ready() {
     return files.list(Fixture.LOG).stream()
-        .filter(name -> name.endsWith(NextSegment.READY))
+        .filter(name -> name.endsWith(NextSegmentPreparer.READY))
         .toList();
   }
 
@@ -115,7 +116,7 @@ class LogCostsTest {
       bytesRead = 0;
       assertThat(Entries.texts(storage.read(index, 1))).containsExactly(index + "@1:1024");
       assertThat(reads).isOne();
-      assertThat(bytesRead).isLessThan(3L * LogIndex.ANCHOR_BYTES);
+      assertThat(bytesRead).isLessThan(3L * SparseLogIndex.ANCHOR_BYTES);
     }
   }
 

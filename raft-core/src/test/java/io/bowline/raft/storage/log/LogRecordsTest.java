@@ -27,9 +27,9 @@ class LogRecordsTest {
   private static final int AT = 24;
 
   private static final long OFFSET = 1024;
-  private static final Block BLOCK =
-      new Block(
-          Block.Kind.OVERWRITE,
+  private static final BlockHeader BLOCK =
+      new BlockHeader(
+          BlockHeader.Kind.OVERWRITE,
           -5,
           OFFSET,
           9,
@@ -42,9 +42,9 @@ class LogRecordsTest {
           400,
           17,
           -7);
-  private static final Block SYNC =
-      new Block(
-          Block.Kind.SYNC,
+  private static final BlockHeader SYNC =
+      new BlockHeader(
+          BlockHeader.Kind.SYNC,
           -5,
           OFFSET,
           9,
@@ -85,8 +85,8 @@ class LogRecordsTest {
     return record.putInt(AT + 124, Fields.checksum(record, AT, 124, new CRC32C()));
   }
 
-  private static @Nullable Block block(ByteBuffer in) throws StorageException {
-    return Block.decode(in, AT, OFFSET, new CRC32C());
+  private static @Nullable BlockHeader block(ByteBuffer in) throws StorageException {
+    return BlockHeader.decode(in, AT, OFFSET, new CRC32C());
   }
 
   private static @Nullable SegmentFooter footer(ByteBuffer in) {
@@ -169,7 +169,7 @@ class LogRecordsTest {
     "SYNC, 8, 19, 20, 20, 0, 0, it moves the end"
   })
   void aBlockWhoseFieldsContradictOneAnotherIsNone(
-      Block.Kind kind,
+      BlockHeader.Kind kind,
       long durable,
       long previous,
       long first,
@@ -178,8 +178,8 @@ class LogRecordsTest {
       int length,
       String why)
       throws StorageException {
-    Block wrong =
-        new Block(
+    BlockHeader wrong =
+        new BlockHeader(
             kind,
             1,
             OFFSET,

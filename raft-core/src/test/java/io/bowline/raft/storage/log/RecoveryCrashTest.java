@@ -58,7 +58,7 @@ class RecoveryCrashTest {
     append(storage, Entries.batch(1, 1, 3, 100));
     append(storage, Entries.batch(4, 1, 1, 2000));
     CrashDisk cut = disk.afterPowerCut(false);
-    Block last = Blocks.of(cut, 1).get(1);
+    BlockHeader last = Blocks.of(cut, 1).get(1);
     Blocks.zero(cut, Fixture.segment(1), last.offset() + 1024, last.end());
     crashEverywhere(cut, true);
   }

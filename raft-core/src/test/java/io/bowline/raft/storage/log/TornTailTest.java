@@ -43,7 +43,7 @@ class TornTailTest {
   @Test
   void theLastBlockCutAtAnyByteIsDropped() throws Exception {
     CrashDisk whole = threeBlocks(450);
-    Block last = Blocks.of(whole, 1).get(2);
+    BlockHeader last = Blocks.of(whole, 1).get(2);
     for (long cut = last.offset(); cut < last.end(); cut++) {
       CrashDisk disk = whole.copy();
       Blocks.zero(disk, segment(1), cut, last.end());
@@ -54,7 +54,7 @@ class TornTailTest {
   @Test
   void aFileThatEndsInTheLastBlockIsCutThere() throws Exception {
     CrashDisk whole = threeBlocks(450);
-    Block last = Blocks.of(whole, 1).get(2);
+    BlockHeader last = Blocks.of(whole, 1).get(2);
     for (long cut = last.offset(); cut < last.end(); cut++) {
       CrashDisk disk = whole.copy();
       disk.spoil(segment(1), Arrays.copyOf(disk.content(segment(1)), (int) cut));
@@ -65,7 +65,7 @@ class TornTailTest {
   @Test
   void aBlockWithAWholeHeaderAndHalfAPayloadIsDropped() throws Exception {
     CrashDisk disk = threeBlocks(4000);
-    Block last = Blocks.of(disk, 1).get(2);
+    BlockHeader last = Blocks.of(disk, 1).get(2);
     Blocks.zero(disk, segment(1), last.offset() + 2048, last.end());
 
     RecoveryReport report = resume(disk.copy()).report();
@@ -79,14 +79,14 @@ class TornTailTest {
   void lengthsThatCannotBeAreDroppedAndAllocateNothing() throws Exception {
     for (int length : List.of(Integer.MAX_VALUE, -1, Integer.MIN_VALUE, 1 << 20)) {
       CrashDisk disk = threeBlocks(100);
-      Block last = Blocks.of(disk, 1).get(2);
+      BlockHeader last = Blocks.of(disk, 1).get(2);
       Blocks.replace(disk, 1, withLength(last, length));
       assertTheTailWasDropped(disk);
     }
   }
 
-  private static Block withLength(Block block, int byteLength) {
-    return new Block(
+  private static BlockHeader withLength(BlockHeader block, int byteLength) {
+    return new BlockHeader(
         block.kind(),
         block.epoch(),
         block.offset(),
@@ -117,15 +117,15 @@ class TornTailTest {
   @Test
   void blocksOfAnOlderEpochBehindTheTailAreIgnored() throws Exception {
     CrashDisk disk = threeBlocks(30);
-    Block last = Blocks.of(disk, 1).get(2);
+    BlockHeader last = Blocks.of(disk, 1).get(2);
     byte[] bytes = disk.content(segment(1)).clone();
     byte[] header = Arrays.copyOfRange(bytes, (int) last.offset(), (int) last.offset() + 512);
     int at = (int) last.offset() + 512;
     System.arraycopy(header, 0, bytes, at, 512);
     disk.spoil(segment(1), bytes);
-    Block old =
-        new Block(
-            Block.Kind.APPEND,
+    BlockHeader old =
+        new BlockHeader(
+            BlockHeader.Kind.APPEND,
             99,
             at,
             7,
@@ -223,7 +223,7 @@ class TornTailTest {
   @Test
   void numbersOfDroppedBlocksAreNotUsedAgain() throws Exception {
     CrashDisk disk = threeBlocks(30);
-    Block last = Blocks.of(disk, 1).get(2);
+    BlockHeader last = Blocks.of(disk, 1).get(2);
     Blocks.flip(disk, segment(1), last.end() - 1);
 
     RaftStorage storage = resume(disk);

@@ -169,7 +169,7 @@ class UntrustedNumbersTest {
     storage.close();
     Identity identity = storage.identity();
     disk.delete(Fixture.segment(1));
-    DurableLog log = new Reopening(disk, LOG, identity, 512, new SplittableRandom(5)).begin();
+    RecoveredLog log = new LogReopener(disk, LOG, identity, 512, new SplittableRandom(5)).begin();
     for (EntryBatch group : groups) {
       log.writer().write(List.of(group));
       log.writer().file().force();

@@ -46,7 +46,7 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
   /** The blocks of a segment begin at these offsets. */
   private static List<Integer> blocks(Path segment) throws IOException {
     byte[] bytes = Files.readAllBytes(segment);
-    return IntStream.iterate(Block.PAGE, at -> at < bytes.length, at -> at + Block.PAGE)
+    return IntStream.iterate(BlockHeader.PAGE, at -> at < bytes.length, at -> at + BlockHeader.PAGE)
         .filter(at -> bytes[at] != 0)
         .boxed()
         .toList();
@@ -98,7 +98,7 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
 
   @Test
   void case1TheLastBlockIsCutAtEachByte() throws IOException {
-    int length = Block.HEADER_BYTES + Kind.HEADER_BYTES + Frame.HEADER_BYTES + 3_000;
+    int length = BlockHeader.HEADER_BYTES + RecordKind.HEADER_BYTES + Frame.HEADER_BYTES + 3_000;
     for (int cut = 0; cut < length; cut += cut < 120 ? 1 : 97) { // each byte of the three headers
       int kept = cut;
       starts(
@@ -133,7 +133,14 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
   void cases4To7And21AnyHarmBeforeTheLastBlockIsRefused() throws IOException {
     for (int segment = 0; segment < 3; segment++) {
       for (int offset :
-          new int[] {0, 4, 7, 24, Block.HEADER_BYTES + 4, Block.HEADER_BYTES + Kind.HEADER_BYTES}) {
+          new int[] {
+            0,
+            4,
+            7,
+            24,
+            BlockHeader.HEADER_BYTES + 4,
+            BlockHeader.HEADER_BYTES + RecordKind.HEADER_BYTES
+          }) {
         refuses(
             harmed(
                 segment,
@@ -172,7 +179,8 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
             2,
             (file, blocks) -> {
               byte[] recycled = older.clone();
-              System.arraycopy(Files.readAllBytes(file), 0, recycled, 0, last(blocks) + Block.PAGE);
+              System.arraycopy(
+                  Files.readAllBytes(file), 0, recycled, 0, last(blocks) + BlockHeader.PAGE);
               Files.write(file, recycled);
             }),
         ENTRIES);
@@ -217,7 +225,8 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
             2,
             (file, blocks) ->
                 change(
-                    file, bytes -> bytes[blocks.get(blocks.size() - 2) + Block.HEADER_BYTES] ^= 1)),
+                    file,
+                    bytes -> bytes[blocks.get(blocks.size() - 2) + BlockHeader.HEADER_BYTES] ^= 1)),
         "were durable");
     Path withoutProof =
         harmed(2, (file, blocks) -> change(file, bytes -> bytes[last(blocks)] ^= 1));

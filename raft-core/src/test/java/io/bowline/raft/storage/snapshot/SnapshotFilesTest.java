@@ -122,10 +122,10 @@ class SnapshotFilesTest {
       rotten[at] ^= 4;
       requireDamaged(rotten);
     }
-    for (int length = 0; length < whole.length; length += SnapshotChunk.ALIGNMENT) {
+    for (int length = 0; length < whole.length; length += SnapshotChunkHeader.ALIGNMENT) {
       requireDamaged(Arrays.copyOf(whole, length));
     }
-    requireDamaged(Arrays.copyOf(whole, whole.length + SnapshotChunk.ALIGNMENT));
+    requireDamaged(Arrays.copyOf(whole, whole.length + SnapshotChunkHeader.ALIGNMENT));
   }
 
   private void requireDamaged(byte[] content) throws IOException {
@@ -143,7 +143,7 @@ class SnapshotFilesTest {
     Snapshots.publish(files, 8, 30, 50);
     byte[] mixed = disk.content(Snapshots.file(7)).clone();
     byte[] other = disk.content(Snapshots.file(8));
-    int half = 2 * SnapshotChunk.ALIGNMENT;
+    int half = 2 * SnapshotChunkHeader.ALIGNMENT;
     System.arraycopy(other, half, mixed, half, other.length - half);
 
     requireDamaged(mixed);

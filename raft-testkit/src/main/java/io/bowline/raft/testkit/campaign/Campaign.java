@@ -34,7 +34,7 @@ public final class Campaign {
   private Campaign(Builder settings) {
     this.settings = settings;
     this.template = RunPlan.of(settings.first).withNodes(settings.nodes).withAreas(settings.areas);
-    this.totals = new CampaignTotals(settings.first, DemandedMarks.of(template));
+    this.totals = new CampaignTotals(settings.first, RequiredCoverage.of(template));
     this.next = settings.first;
   }
 

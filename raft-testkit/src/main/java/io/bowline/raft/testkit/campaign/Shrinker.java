@@ -25,7 +25,7 @@ public final class Shrinker {
   private static final int SEEDS_FOR_FEWER_NODES = 8;
 
   private final CampaignFailure found;
-  private final Function<RunPlan, Replay> replayer;
+  private final Function<RunPlan, ReplayResult> replayer;
   private final int mostReplays;
   private final Consumer<String> progress;
   private final Set<String> tried = new LinkedHashSet<>();
@@ -40,7 +40,7 @@ public final class Shrinker {
    * @param progress hears a line at each replay
    */
   public Shrinker(CampaignFailure found, Consumer<String> progress) {
-    this(found, Replay::of, progress);
+    this(found, ReplayResult::of, progress);
   }
 
   /**
@@ -55,16 +55,20 @@ public final class Shrinker {
       int mostReplays,
       Consumer<String> progress) {
     this(
-        found, plan -> Replay.of(plan, application), Math.min(mostReplays, MOST_REPLAYS), progress);
+        found,
+        plan -> ReplayResult.of(plan, application),
+        Math.min(mostReplays, MOST_REPLAYS),
+        progress);
   }
 
-  Shrinker(CampaignFailure found, Function<RunPlan, Replay> replayer, Consumer<String> progress) {
+  Shrinker(
+      CampaignFailure found, Function<RunPlan, ReplayResult> replayer, Consumer<String> progress) {
     this(found, replayer, MOST_REPLAYS, progress);
   }
 
   private Shrinker(
       CampaignFailure found,
-      Function<RunPlan, Replay> replayer,
+      Function<RunPlan, ReplayResult> replayer,
       int mostReplays,
       Consumer<String> progress) {
     this.found = found;
@@ -90,7 +94,7 @@ public final class Shrinker {
   /** Replays until nothing gets smaller any more, or the cap is reached. */
   public Shrunk shrink() {
     replays++;
-    Replay first = replayer.apply(found.plan());
+    ReplayResult first = replayer.apply(found.plan());
     FaultSchedule schedule = first.schedule();
     if (schedule == null) {
       return new Shrunk(found, 0, replays, false);
@@ -154,7 +158,9 @@ public final class Shrinker {
 
   /** Faults of machines that are not there any more cannot strike. */
   private List<Strike> namingOnly(int nodes, int clients) {
-    return strikes().stream().filter(strike -> Machines.allWithin(strike, nodes, clients)).toList();
+    return strikes().stream()
+        .filter(strike -> FaultTargets.allWithin(strike, nodes, clients))
+        .toList();
   }
 
   /** Zeller's ddmin: complements of ever smaller parts. */
@@ -252,7 +258,7 @@ public final class Shrinker {
       return false;
     }
     replays++;
-    Replay replay = replayer.apply(plan);
+    ReplayResult replay = replayer.apply(plan);
     CampaignFailure seen = replay.failure();
     boolean same = seen != null && seen.check().equals(found.check());
     if (seen != null && same) {

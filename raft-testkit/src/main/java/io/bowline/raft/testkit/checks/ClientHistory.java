@@ -23,7 +23,8 @@ public final class ClientHistory {
   private ClientHistory() {}
 
   /** Fails the run if no order explains it, and keeps the history then. */
-  public static <S, C, R> void check(Service<C, R> service, Model<S, Request<C>, R> model) {
+  public static <S, C, R> void check(
+      ServiceRunContext<C, R> service, Model<S, Request<C>, R> model) {
     check(service.simulation(), new LinearizabilityChecker<>(model), operations(service));
   }
 
@@ -57,10 +58,10 @@ public final class ClientHistory {
    * Refusals had no effect and stale reads promise no order, so they are left out; a call without
    * an answer may have had an effect.
    */
-  static <C, R> List<Operation<Request<C>, R>> operations(Service<C, R> service) {
+  static <C, R> List<Operation<Request<C>, R>> operations(ServiceRunContext<C, R> service) {
     List<Operation<Request<C>, R>> operations = new ArrayList<>();
-    for (Call<C> call : service.history().calls()) {
-      if (call.state() != History.State.REFUSED && !call.mayBeStale) {
+    for (RecordedCall<C> call : service.history().calls()) {
+      if (call.state() != CheckedCallHistory.State.REFUSED && !call.mayBeStale) {
         operations.add(operation(service, call));
       }
     }
@@ -68,7 +69,8 @@ public final class ClientHistory {
   }
 
   @SuppressWarnings("unchecked") // only replies of this service are kept
-  private static <C, R> Operation<Request<C>, R> operation(Service<C, R> service, Call<C> call) {
+  private static <C, R> Operation<Request<C>, R> operation(
+      ServiceRunContext<C, R> service, RecordedCall<C> call) {
     @Nullable R reply = (R) call.reply();
     long returned = reply == null ? Operation.NEVER : call.answered();
     long hint = call.isQuery() ? 2 * call.index() + 1 : 2 * service.ghost().indexOf(call.serial());

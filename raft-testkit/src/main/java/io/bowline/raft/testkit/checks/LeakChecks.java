@@ -30,7 +30,7 @@ public record LeakChecks(
   private static final long CHUNK_BYTES = 256 << 10;
 
   private static final Set<String> CHUNKS =
-      Set.of("SnapshotIntake$Arriving.chunk", "SnapshotReader.chunk");
+      Set.of("SnapshotReceiver$Arriving.chunk", "SnapshotReader.chunk");
 
   /** Batches in memory; around each of them lies the message that has brought it. */
   private static final String FRAMES = "TailCache.ring";
@@ -42,38 +42,38 @@ public record LeakChecks(
 
   /** Replicated state, which is held against a model of its own. */
   private static final Set<String> SESSIONS =
-      Set.of("KeptSession", "KeptSession.ring", "ReplyBytes.sessions", BY_ID, BY_KEY);
+      Set.of("SessionState", "SessionState.ring", "ReplySizeTracker.sessions", BY_ID, BY_KEY);
 
   /** What the files of the log have brought with them. */
   private static final Set<String> FILES =
       Set.of(
-          "LogIndex.segment",
-          "OpenSegments$Open",
-          "OpenSegments.open",
+          "SparseLogIndex.segment",
+          "SegmentFileCache$Open",
+          "SegmentFileCache.open",
           "Segment",
           "SealedSegments.kept");
 
   /** The beginnings of the names of what is kept once for each connection of a client. */
   private static final List<String> OF_A_CONNECTION =
-      List.of("ClientNews", "Greetings", "ReplyBuffer");
+      List.of("MembershipPublisher", "Greetings", "ReplyBuffer");
 
   /** They count what has ever happened, or what is armed, and nothing that waits. */
   private static final Set<String> TOTALS =
       Set.of(
-          "Admission.dropped",
-          "Callbacks.begun",
+          "AdmissionControl.dropped",
+          "CallbackExecutor.begun",
           "ClientLoop.signals",
-          "Deliveries.completed",
-          "Deliveries.signals",
-          "NodeWorld$Timer.ended",
-          "NodeWorld.timers");
+          "CompletionDispatcher.completed",
+          "CompletionDispatcher.signals",
+          "GuardedEnvironment$Timer.ended",
+          "GuardedEnvironment.timers");
 
   /** Plain numbers that count what waits. */
   public static final List<String> WAITING =
-      List.of("Backlog.bytes", "ReadQueue.count", "TailCache.undurableBytes");
+      List.of("UnackedBatches.bytes", "ReadQueue.count", "TailCache.undurableBytes");
 
   /** What should have been given back; {@code null} if all was. */
-  public @Nullable String leak(Holdings held) {
+  public @Nullable String leak(HeapWalker held) {
     for (Map.Entry<String, Long> of : held.elements().entrySet()) {
       if (of.getValue() > elements(of.getKey())) {
         return text(of, " elements", elements(of.getKey()));
@@ -94,7 +94,7 @@ public record LeakChecks(
       }
     }
     for (String counter : WAITING) {
-      boolean isOfPeers = counter.equals("Backlog.bytes");
+      boolean isOfPeers = counter.equals("UnackedBatches.bytes");
       if (held.numbers().getOrDefault(counter, 0L) != 0 && (allAnswer || !isOfPeers)) {
         return counter + " says " + held.numbers().get(counter) + ", and nothing waits";
       }
@@ -120,7 +120,7 @@ public record LeakChecks(
     return usual
         + (FILES.contains(name) ? files : 0)
         + (OF_A_CONNECTION.stream().anyMatch(name::startsWith) ? (long) clients * groups : 0)
-        + (name.equals("LogOutline.runs") ? terms : 0);
+        + (name.equals("TermAndMembershipIndex.runs") ? terms : 0);
   }
 
   private long bytes(String name) {

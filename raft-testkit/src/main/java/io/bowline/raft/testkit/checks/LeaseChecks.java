@@ -3,6 +3,9 @@ package io.bowline.raft.testkit.checks;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
+import io.bowline.raft.testkit.checks.model.HeartbeatRoundTimes;
+import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Arrays;
@@ -20,7 +23,7 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
 
   private final Simulation simulation;
   private final ProtocolChecks protocol;
-  private final Rounds rounds;
+  private final HeartbeatRoundTimes rounds;
   private final @Nullable Promise[] promises;
 
   /** The newest term whose release each node has heard. */
@@ -37,7 +40,8 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
 
   private final long[] gaveUp;
 
-  LeaseChecks(Simulation simulation, ProtocolChecks protocol, Rounds rounds, int nodes) {
+  LeaseChecks(
+      Simulation simulation, ProtocolChecks protocol, HeartbeatRoundTimes rounds, int nodes) {
     this.simulation = simulation;
     this.protocol = protocol;
     this.rounds = rounds;
@@ -104,12 +108,12 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
       released[to] = Math.max(released[to], message.term());
     } else if (isAsking(message)) {
       Promise promise = running(to);
-      simulation.marks().hitIf(promise != null, ReadMark.ASKED_TO_VOTE_INSIDE_A_PROMISE);
+      simulation.marks().hitIf(promise != null, ReadCoverage.ASKED_TO_VOTE_INSIDE_A_PROMISE);
       simulation
           .marks()
           .hitIf(
               promise != null && promise.life() < protocol.elections().lives(to),
-              ReadMark.PROMISE_OUTLIVED_ITS_PROCESS);
+              ReadCoverage.PROMISE_OUTLIVED_ITS_PROCESS);
     }
   }
 
@@ -150,7 +154,7 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
     if (founding != null && founding.settings().leaseBoundNanos() >= nanos) {
       return true;
     }
-    TermRuns durable = protocol.node(slot).durable().log();
+    LogTermModel durable = protocol.node(slot).durable().log();
     return protocol.members().in(durable, 0, durable.last()).stream()
         .anyMatch(at -> at.membership().settings().leaseBoundNanos() >= nanos);
   }
@@ -159,7 +163,7 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
     int leader = protocol.elections().leaderOf(term);
     if (leader >= 0 && led[leader] == term) {
       boolean ran = Arrays.stream(counted[leader]).anyMatch(until -> until > simulation.now());
-      simulation.marks().hitIf(ran, ReadMark.LEASE_ENDED_BY_A_MEMBERSHIP);
+      simulation.marks().hitIf(ran, ReadCoverage.LEASE_ENDED_BY_A_MEMBERSHIP);
       ends(leader);
     }
   }

@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -14,7 +15,7 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   private final Simulation simulation;
-  private final NodeBounds[] settings;
+  private final ConfiguredNodeLimits[] settings;
 
   // The matrices are indexed by sender, then receiver.
   private final long[][] repliesOwed;
@@ -25,7 +26,7 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
 
   private final long[] heartbeatTerm;
 
-  public MessageRateChecks(Simulation simulation, NodeBounds[] settings) {
+  public MessageRateChecks(Simulation simulation, ConfiguredNodeLimits[] settings) {
     this.simulation = simulation;
     this.settings = settings;
     int nodes = settings.length;

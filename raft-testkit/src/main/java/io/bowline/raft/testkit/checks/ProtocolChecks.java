@@ -7,6 +7,13 @@ import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.checks.coverage.LogCoverage;
+import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
+import io.bowline.raft.testkit.checks.model.LogTermModel;
+import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
+import io.bowline.raft.testkit.checks.model.SessionModel;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.Names;
@@ -28,40 +35,40 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   private final Simulation simulation;
   private final WireChecks wire;
   private final StorageChecks[] nodes;
-  private final KeptState kept;
-  private final PromiseChecks promises;
-  private final Elections elections;
-  private final DamageBudget budget;
-  private final BoundsChecks bounds;
-  private final KnownStarts starts;
-  private final KeptSessions sessions = new KeptSessions(this);
-  private final TermRuns committed = new TermRuns();
-  private final NamedMembers members;
-  private final Foundings foundings;
-  private final QuorumCommits commits;
-  private final ToldRoles roles;
-  private final AppliedSoFar applied;
+  private final RetainedLogTracker kept;
+  private final PersistBeforeSendChecks promises;
+  private final ElectionChecks elections;
+  private final DiskCorruptionBudget budget;
+  private final ResourceLimitChecks bounds;
+  private final PeerBootIdChecks starts;
+  private final SessionTableChecks sessions = new SessionTableChecks(this);
+  private final LogTermModel committed = new LogTermModel();
+  private final MemberIncarnations members;
+  private final BootstrapChecks foundings;
+  private final CommitQuorumChecks commits;
+  private final RoleChangeDetector roles;
+  private final AppliedIndexTracker applied;
   private final Marks marks;
   private final TreeSet<Long> truncated = new TreeSet<>();
 
-  public ProtocolChecks(Simulation simulation, WireChecks wire, NodeBounds[] settings) {
+  public ProtocolChecks(Simulation simulation, WireChecks wire, ConfiguredNodeLimits[] settings) {
     int nodes = settings.length;
-    this.bounds = new BoundsChecks(simulation, settings);
-    this.starts = new KnownStarts(simulation, this, nodes);
+    this.bounds = new ResourceLimitChecks(simulation, settings);
+    this.starts = new PeerBootIdChecks(simulation, this, nodes);
     this.simulation = simulation;
     this.wire = wire;
     this.nodes = new StorageChecks[nodes];
-    this.kept = new KeptState(nodes);
-    this.promises = new PromiseChecks(simulation, this, nodes);
-    this.elections = new Elections(simulation, this, nodes);
-    this.budget = new DamageBudget(simulation, this, nodes);
-    this.roles = new ToldRoles(simulation, nodes);
+    this.kept = new RetainedLogTracker(nodes);
+    this.promises = new PersistBeforeSendChecks(simulation, this, nodes);
+    this.elections = new ElectionChecks(simulation, this, nodes);
+    this.budget = new DiskCorruptionBudget(simulation, this, nodes);
+    this.roles = new RoleChangeDetector(simulation, nodes);
     this.marks = simulation.marks();
-    this.applied = new AppliedSoFar(this, nodes);
-    this.members = new NamedMembers(simulation, committed);
+    this.applied = new AppliedIndexTracker(this, nodes);
+    this.members = new MemberIncarnations(simulation, committed);
     wire.entries().tell(members);
-    this.foundings = new Foundings(simulation, members, nodes);
-    this.commits = new QuorumCommits(this, nodes);
+    this.foundings = new BootstrapChecks(simulation, members, nodes);
+    this.commits = new CommitQuorumChecks(this, nodes);
   }
 
   public void add(int slot, StorageChecks checks) {
@@ -77,30 +84,30 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   }
 
   /** The leaders of all terms. */
-  Elections elections() {
+  ElectionChecks elections() {
     return elections;
   }
 
   /** Which starts of directories were heard, and which of them are remembered. */
-  KnownStarts starts() {
+  PeerBootIdChecks starts() {
     return starts;
   }
 
   /** Which disks are spoilt, and which may be. */
-  public DamageBudget budget() {
+  public DiskCorruptionBudget budget() {
     return budget;
   }
 
   /** What a node's configuration bounds. */
-  public BoundsChecks bounds() {
+  public ResourceLimitChecks bounds() {
     return bounds;
   }
 
-  public AppliedSoFar applied() {
+  public AppliedIndexTracker applied() {
     return applied;
   }
 
-  public PromiseChecks promises() {
+  public PersistBeforeSendChecks promises() {
     return promises;
   }
 
@@ -115,7 +122,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   }
 
   /** The terms of what is committed. */
-  TermRuns committed() {
+  LogTermModel committed() {
     return committed;
   }
 
@@ -132,7 +139,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     wire.forget(slot);
   }
 
-  public KeptState kept() {
+  public RetainedLogTracker kept() {
     return kept;
   }
 
@@ -142,13 +149,13 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
 
   // Lives.
 
-  void recovered(int slot, TermRuns log, long term) {
+  void recovered(int slot, LogTermModel log, long term) {
     promises.recovered(slot);
     elections.started(slot);
     int lives = elections.lives(slot);
-    marks.hitIf(lives == 10, LogMark.TENTH_LIFE);
-    marks.hitIf(lives > 1 && log.last() == 0, LogMark.RECOVERED_EMPTY);
-    marks.hitIf(lives > 1 && marks.newestTerm > term, LogMark.STARTED_IN_OTHER_TERM);
+    marks.hitIf(lives == 10, LogCoverage.TENTH_LIFE);
+    marks.hitIf(lives > 1 && log.last() == 0, LogCoverage.RECOVERED_EMPTY);
+    marks.hitIf(lives > 1 && marks.newestTerm > term, LogCoverage.STARTED_IN_OTHER_TERM);
     RunObserver observer = simulation.observer();
     roles.started(slot, term);
     observer.log(simulation.now(), slot, log.last(), log.lastTerm(), log.last());
@@ -165,7 +172,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
    * is committed, or a later one. In an earlier one it may: a late message of a leader without it
    * may reach a node that has not heard of the leader that committed it (§5.4.3).
    */
-  void truncates(int slot, long first, TermRuns log, EntryBatch batch) {
+  void truncates(int slot, long first, LogTermModel log, EntryBatch batch) {
     truncationMarks(slot, first, log, batch);
     long term = nodes[slot].term();
     if (leads(slot, term)) {
@@ -179,14 +186,15 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  private void truncationMarks(int slot, long first, TermRuns log, EntryBatch batch) {
-    marks.hit(LogMark.TRUNCATED);
-    marks.hitIf(first == 1, LogMark.TRUNCATED_FROM_THE_FIRST);
-    marks.hitIf(log.last() - first >= 9, LogMark.TRUNCATED_MANY);
-    marks.hitIf(nodes[slot].durable().log().last() >= first, LogMark.TRUNCATED_DURABLE);
-    marks.hitIf(batch.lastIndex() < log.last(), LogMark.TRUNCATED_BY_SHORTER);
-    marks.hitIf(!truncated.add(first * nodes.length + slot), LogMark.TRUNCATED_TWICE_AT_ONE_INDEX);
-    marks.hitIf(log.termAt(first) != log.lastTerm(), LogMark.TRUNCATED_OLDER_LEADERS_ENTRIES);
+  private void truncationMarks(int slot, long first, LogTermModel log, EntryBatch batch) {
+    marks.hit(LogCoverage.TRUNCATED);
+    marks.hitIf(first == 1, LogCoverage.TRUNCATED_FROM_THE_FIRST);
+    marks.hitIf(log.last() - first >= 9, LogCoverage.TRUNCATED_MANY);
+    marks.hitIf(nodes[slot].durable().log().last() >= first, LogCoverage.TRUNCATED_DURABLE);
+    marks.hitIf(batch.lastIndex() < log.last(), LogCoverage.TRUNCATED_BY_SHORTER);
+    marks.hitIf(
+        !truncated.add(first * nodes.length + slot), LogCoverage.TRUNCATED_TWICE_AT_ONE_INDEX);
+    marks.hitIf(log.termAt(first) != log.lastTerm(), LogCoverage.TRUNCATED_OLDER_LEADERS_ENTRIES);
   }
 
   // Elections.
@@ -257,10 +265,10 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
       firstReport(slot, termLedBy(slot, index), index);
     }
     if (index > nodes[slot].durable().log().last()) {
-      marks.hit(ReplicationMark.COMMIT_AHEAD_OF_DISK);
-      TermRuns written = nodes[slot].log();
+      marks.hit(ReplicationCoverage.COMMIT_AHEAD_OF_DISK);
+      LogTermModel written = nodes[slot].log();
       boolean isAnother = index <= written.last() && !committed.holds(index, written.termAt(index));
-      marks.hitIf(isAnother, ReplicationMark.COMMIT_OVER_ENTRY_IN_FORCE);
+      marks.hitIf(isAnother, ReplicationCoverage.COMMIT_OVER_ENTRY_IN_FORCE);
     }
     simulation.observer().commit(simulation.now(), slot, index);
   }
@@ -280,13 +288,13 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
 
   /** Nobody has said so before: the disks of a quorum must hold it, and all later leaders. */
   private void firstReport(int slot, long term, long index) {
-    TermRuns sample = commits.requireQuorum(slot, term, index);
+    LogTermModel sample = commits.requireQuorum(slot, term, index);
     long before = committed.last();
     committed.extendFrom(sample, index);
     members.committed(before);
     commits.marks(slot, term, before);
     elections.reported(term, index);
-    for (Map.Entry<Long, Elections.Lead> later : elections.after(term).entrySet()) {
+    for (Map.Entry<Long, ElectionChecks.Lead> later : elections.after(term).entrySet()) {
       if (!later.getValue().atElection().holds(index, term)) {
         throw fail(
             "LEADER_COMPLETENESS",
@@ -301,7 +309,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
    */
   boolean wentBy(int slot, long since, Predicate<List<Member>> isSo) {
     Membership own = nodes[slot].effective();
-    if (own != null && Majorities.sides(own).stream().allMatch(isSo)) {
+    if (own != null && ReferenceQuorum.sides(own).stream().allMatch(isSo)) {
       return true;
     }
     List<MembershipAt> pending = members.pending();
@@ -309,8 +317,8 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
       // what ends a committed joint one is in force before anybody has seen it
       boolean isCommitted = pending.stream().noneMatch(at -> at.membership().equals(other));
       if (isCommitted
-          ? isSo.test(Majorities.incoming(other))
-          : Majorities.sides(other).stream().allMatch(isSo)) {
+          ? isSo.test(ReferenceQuorum.incoming(other))
+          : ReferenceQuorum.sides(other).stream().allMatch(isSo)) {
         return true;
       }
     }
@@ -321,11 +329,11 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   boolean isQuorumWith(int slot, long since, IntPredicate isSo) {
     Predicate<Member> counts =
         member -> Names.slot(member.id()) == slot || isSo.test(Names.slot(member.id()));
-    return wentBy(slot, since, voters -> Majorities.agree(voters, counts));
+    return wentBy(slot, since, voters -> ReferenceQuorum.agree(voters, counts));
   }
 
   /** How the group was founded. */
-  public Foundings foundings() {
+  public BootstrapChecks foundings() {
     return foundings;
   }
 
@@ -339,7 +347,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   }
 
   /** Whose directories the founding record and the committed memberships name. */
-  public NamedMembers members() {
+  public MemberIncarnations members() {
     return members;
   }
 
@@ -347,7 +355,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
    * Its state machine is so far: what it was given is committed, and durable here (durability O5).
    */
   public void applied(int slot, long index) {
-    TermRuns held = nodes[slot].durable().log();
+    LogTermModel held = nodes[slot].durable().log();
     boolean durable = held.termAt(index) == committed.termAt(index) || budget.isSpoilt(slot);
     if (index > committed.last() || !(durable || kept.isSnapshot(slot, index))) {
       throw fail(
@@ -387,7 +395,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   /** What is committed stands on this disk too: at the end, when everybody has caught up. */
   public void requireWhole(int slot) {
     if (!hasAll(slot)) {
-      TermRuns held = nodes[slot].durable().log();
+      LogTermModel held = nodes[slot].durable().log();
       throw fail("DURABILITY", slot, "holds " + held + " at the end, committed are " + committed);
     }
   }

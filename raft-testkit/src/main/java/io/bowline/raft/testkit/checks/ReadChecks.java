@@ -4,6 +4,8 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
+import io.bowline.raft.testkit.checks.model.HeartbeatRoundTimes;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -27,8 +29,8 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
 
   private final Simulation simulation;
   private final ProtocolChecks protocol;
-  private final QuorumContact contact;
-  private final Rounds rounds = new Rounds();
+  private final LeaderStepDownChecks contact;
+  private final HeartbeatRoundTimes rounds = new HeartbeatRoundTimes();
   private final LeaseChecks leases;
 
   /** By their numbers, the questions of each node, over all its lives. */
@@ -46,7 +48,7 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
   private final long[] misledUntil;
 
   public ReadChecks(
-      Simulation simulation, ProtocolChecks protocol, QuorumContact contact, int nodes) {
+      Simulation simulation, ProtocolChecks protocol, LeaderStepDownChecks contact, int nodes) {
     this.simulation = simulation;
     this.protocol = protocol;
     this.contact = contact;
@@ -61,7 +63,9 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
     if (mode instanceof ReadMode.Lease && !contact.isConfirmed(slot, askedAt)) {
       if (!leases.mayHaveHeld(slot, askedAt)
           && misledUntil[slot] < askedAt
-          && protocol.promises().clockWentSince(slot, askedAt - IndexOrder.LONGEST_LEASE_NANOS)) {
+          && protocol
+              .promises()
+              .clockWentSince(slot, askedAt - ReplyOrderChecks.LONGEST_LEASE_NANOS)) {
         throw protocol.fail(
             "LEASE_IN_HAND",
             slot,
@@ -69,7 +73,7 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
                 + askedAt / 1e9
                 + " s without a round and without a quorum's promises");
       }
-      simulation.marks().hit(ReadMark.READ_BY_LEASE);
+      simulation.marks().hit(ReadCoverage.READ_BY_LEASE);
     } else if (mode instanceof ReadMode.AnyMember && answeredAt[slot] >= askedAt) {
       Membership members = protocol.node(slot).effective();
       Member self = members == null ? null : members.member(Names.id(slot));
@@ -77,8 +81,8 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
           .marks()
           .hit(
               self != null && self.role() == Member.Role.LEARNER
-                  ? ReadMark.READ_ON_A_LEARNER
-                  : ReadMark.READ_ON_A_FOLLOWER);
+                  ? ReadCoverage.READ_ON_A_LEARNER
+                  : ReadCoverage.READ_ON_A_FOLLOWER);
     } else if (mode instanceof ReadMode.Linearizable || mode instanceof ReadMode.AnyMember) {
       contact.read(slot, askedAt);
     }
@@ -152,6 +156,6 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
 
   @Override
   public void misheard(int from, int to) {
-    misledUntil[to] = simulation.now() + IndexOrder.LONGEST_LEASE_NANOS;
+    misledUntil[to] = simulation.now() + ReplyOrderChecks.LONGEST_LEASE_NANOS;
   }
 }

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -13,7 +14,7 @@ import java.util.Arrays;
  * <p>Each replication stream has a token bucket. New entries are free. Going back to entries that
  * were already sent costs a token, and so does repeating an empty probe that has had no reply.
  * Evidence of loss fills the bucket; otherwise it refills at the rate of a leader that has fully
- * backed off. {@link WindowChecks} bounds the bytes in flight for each token.
+ * backed off. {@link SendWindowChecks} bounds the bytes in flight for each token.
  *
  * <p>The budget is per stream because healthy traffic would hide one wasteful stream in a total.
  */
@@ -39,12 +40,12 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
   }
 
   private final Simulation simulation;
-  private final NodeBounds[] settings;
+  private final ConfiguredNodeLimits[] settings;
 
   /** The newest stream, by leader and follower. */
   private final Bucket[][] buckets;
 
-  public RetransmitBudget(Simulation simulation, NodeBounds[] settings) {
+  public RetransmitBudget(Simulation simulation, ConfiguredNodeLimits[] settings) {
     this.simulation = simulation;
     this.settings = settings;
     this.buckets = new Bucket[settings.length][settings.length];

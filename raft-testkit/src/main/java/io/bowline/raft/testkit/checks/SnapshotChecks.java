@@ -5,6 +5,8 @@ import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
+import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
 import io.bowline.raft.testkit.simulation.Marks;
@@ -31,15 +33,15 @@ final class SnapshotChecks {
   }
 
   /** That log, and what stood before its first entry. */
-  TermRuns whole(LogShape found) {
-    TermRuns whole = upTo(found.before());
+  LogTermModel whole(LogShape found) {
+    LogTermModel whole = upTo(found.before());
     whole.append(found.runs());
     return whole;
   }
 
   /** Only what is committed may be gone from a log. */
-  TermRuns upTo(EntryId last) {
-    TermRuns runs = new TermRuns();
+  LogTermModel upTo(EntryId last) {
+    LogTermModel runs = new LogTermModel();
     if (last.index() > 0) {
       if (!protocol.committed().holds(last.index(), last.term())) {
         throw protocol.fail(
@@ -55,7 +57,7 @@ final class SnapshotChecks {
   /** A start has read that: what the log lacks some snapshot has. */
   void opened(RaftStorage storage) {
     long before = storage.log().before().index();
-    marks.hitIf(before > 0, SnapshotMark.RECOVERED_COMPACTED);
+    marks.hitIf(before > 0, SnapshotCoverage.RECOVERED_COMPACTED);
     protocol.kept().opened(slot, () -> kept(storage));
     requireJoined(storage, before);
   }
@@ -82,7 +84,7 @@ final class SnapshotChecks {
     long before = storage.beginsBehind();
     storage.compact(upTo);
     long now = storage.beginsBehind();
-    marks.hitIf(now > before, SnapshotMark.LOG_COMPACTED);
+    marks.hitIf(now > before, SnapshotCoverage.LOG_COMPACTED);
     protocol.kept().logBegins(slot, now);
     List<EntryId> kept = kept(storage);
     long oldest = kept.isEmpty() ? 0 : kept.get(kept.size() - 1).index();
@@ -93,14 +95,14 @@ final class SnapshotChecks {
   }
 
   /** An install drops a whole log: only one that does not hold what the snapshot stands for. */
-  TermRuns installs(SnapshotMeta snapshot, TermRuns log) {
+  LogTermModel installs(SnapshotMeta snapshot, LogTermModel log) {
     EntryId last = snapshot.last();
     if (log.holds(last.index(), last.term())) {
       throw protocol.fail(
           "SUFFIX_STAYS", slot, "drops " + log + " for a snapshot of " + last + ", which it holds");
     }
     requireDurable();
-    marks.hit(SnapshotMark.SNAPSHOT_INSTALLED);
+    marks.hit(SnapshotCoverage.SNAPSHOT_INSTALLED);
     return upTo(last);
   }
 

@@ -40,7 +40,7 @@ public final class SnapshotRoundTrip<C, R> {
   /** The replicated time of each command; never decreases. */
   private final long[] times;
 
-  private SnapshotRoundTrip(Service<C, R> service) {
+  private SnapshotRoundTrip(ServiceRunContext<C, R> service) {
     simulation = service.simulation();
     application = service.application();
     List<ClientCall<C, R>> calls =
@@ -61,7 +61,7 @@ public final class SnapshotRoundTrip<C, R> {
   /**
    * Fails the run if a restored snapshot behaves differently from the state that it was taken of.
    */
-  public static <C, R> void check(Service<C, R> service) {
+  public static <C, R> void check(ServiceRunContext<C, R> service) {
     if (!service.hasSnapshots()) {
       return;
     }

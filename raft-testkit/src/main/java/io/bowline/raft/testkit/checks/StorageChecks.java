@@ -14,6 +14,9 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.testkit.checks.coverage.LogCoverage;
+import io.bowline.raft.testkit.checks.model.DurableStateModel;
+import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.Names;
@@ -41,9 +44,9 @@ public final class StorageChecks {
   private final ProtocolChecks protocol;
   private final SimulatedDisk disk;
   private final int slot;
-  private final DurableGhost durable;
+  private final DurableStateModel durable;
   private final Marks marks;
-  private TermRuns log = new TermRuns();
+  private LogTermModel log = new LogTermModel();
   private long largestBatch;
   private long appendedAt;
   private long cachedAt;
@@ -51,10 +54,10 @@ public final class StorageChecks {
   private long cachedBytes;
   private boolean failed;
   private boolean syncing;
-  private final WritesInOrder writes;
-  private final WrittenMemberships memberships;
-  private final CountedStarts starts = new CountedStarts();
-  private final LogHints hints;
+  private final WriteOrderChecks writes;
+  private final MembershipLogChecks memberships;
+  private final BootCounterChecks starts = new BootCounterChecks();
+  private final LogHintChecks hints;
   private final SnapshotChecks snapshots;
   private @Nullable Identity identity;
 
@@ -64,22 +67,22 @@ public final class StorageChecks {
     this.protocol = protocol;
     this.disk = disk;
     this.slot = slot;
-    this.durable = new DurableGhost(disk);
+    this.durable = new DurableStateModel(disk);
     this.marks = simulation.marks();
-    this.writes = new WritesInOrder(simulation, disk, durable, slot);
-    this.memberships = new WrittenMemberships(simulation, protocol, slot);
-    this.hints = new LogHints(simulation, disk, slot);
+    this.writes = new WriteOrderChecks(simulation, disk, durable, slot);
+    this.memberships = new MembershipLogChecks(simulation, protocol, slot);
+    this.hints = new LogHintChecks(simulation, disk, slot);
     this.snapshots = new SnapshotChecks(protocol, disk, slot);
     durable.looksOn();
   }
 
   /** {@code disk(n)}. */
-  public DurableGhost durable() {
+  public DurableStateModel durable() {
     return durable;
   }
 
   /** All that the node has asked to be written. */
-  public TermRuns log() {
+  public LogTermModel log() {
     return log;
   }
 
@@ -94,12 +97,12 @@ public final class StorageChecks {
   }
 
   /** What its log notes beside its entries. */
-  public LogHints hints() {
+  public LogHintChecks hints() {
     return hints;
   }
 
   /** How often it was started, by the world's count. */
-  public CountedStarts starts() {
+  public BootCounterChecks starts() {
     return starts;
   }
 
@@ -124,7 +127,7 @@ public final class StorageChecks {
   }
 
   /** The writes of this node. */
-  WritesInOrder writes() {
+  WriteOrderChecks writes() {
     return writes;
   }
 
@@ -140,7 +143,7 @@ public final class StorageChecks {
     failed = false;
     syncing = false;
     writes.opened();
-    TermRuns recovered = snapshots.whole(storage.log());
+    LogTermModel recovered = snapshots.whole(storage.log());
     String wrong = durable.recovered(recovered, storage.log().before(), storage.ballot(), marks);
     if (wrong != null) {
       throw fail("RECOVERED_LOG", wrong);
@@ -252,7 +255,7 @@ public final class StorageChecks {
 
   /** It is told that it is a copy: only then may it be. */
   void fenced() {
-    marks.hit(LogMark.COPY_FENCED);
+    marks.hit(LogCoverage.COPY_FENCED);
     if (!protocol.isSpoilt(slot)) {
       throw fail("COPY_FENCED", "is fenced, and its disk is the one that it always had");
     }
@@ -276,11 +279,11 @@ public final class StorageChecks {
             && !before.votedFor().equals(ballot.votedFor()))) {
       throw fail("MONOTONIC_BALLOT", ballot + " is written over " + before);
     }
-    marks.hitIf(ballot.votedFor() == null, LogMark.BALLOT_WITHOUT_VOTE);
+    marks.hitIf(ballot.votedFor() == null, LogCoverage.BALLOT_WITHOUT_VOTE);
     boolean entered = ballot.term() == before.term() && before.votedFor() == null;
-    marks.hitIf(entered, LogMark.VOTE_IN_TERM_ENTERED_BEFORE);
+    marks.hitIf(entered, LogCoverage.VOTE_IN_TERM_ENTERED_BEFORE);
     durable.begins(ballot);
-    return writes.once(ended(done), List.of(), LogMark.BALLOT_WRITE_FAILED);
+    return writes.once(ended(done), List.of(), LogCoverage.BALLOT_WRITE_FAILED);
   }
 
   Completion appends(List<EntryBatch> batches, long commitIndex, Completion done) {
@@ -298,7 +301,7 @@ public final class StorageChecks {
       }
     }
     durable.begins(batches);
-    return writes.once(ended(done), batches, LogMark.LOG_WRITE_FAILED);
+    return writes.once(ended(done), batches, LogCoverage.LOG_WRITE_FAILED);
   }
 
   void compacts(RaftStorage storage, long upTo) {
@@ -311,7 +314,7 @@ public final class StorageChecks {
     log = snapshots.installs(snapshot, log);
     memberships.installed(snapshot.membership());
     durable.beginsWith(log);
-    return writes.once(ended(done), List.of(), LogMark.LOG_WRITE_FAILED);
+    return writes.once(ended(done), List.of(), LogCoverage.LOG_WRITE_FAILED);
   }
 
   Completion syncs(Completion done) {
@@ -320,7 +323,7 @@ public final class StorageChecks {
     return failure -> {
       syncing = false;
       appendedAt = simulation.now(); // what has waited behind it comes now
-      marks.hitIf(failure != null, LogMark.SYNC_FAILED);
+      marks.hitIf(failure != null, LogCoverage.SYNC_FAILED);
       ended(done).completed(failure);
     };
   }
@@ -386,7 +389,7 @@ public final class StorageChecks {
       failed |= failure != null;
       if (failure != null) {
         boolean led = protocol.leads(slot, marks.newestTerm);
-        marks.hit(led ? LogMark.FORCE_FAILED_ON_LEADER : LogMark.FORCE_FAILED_ON_FOLLOWER);
+        marks.hit(led ? LogCoverage.FORCE_FAILED_ON_LEADER : LogCoverage.FORCE_FAILED_ON_FOLLOWER);
       }
       tell();
       done.completed(failure);

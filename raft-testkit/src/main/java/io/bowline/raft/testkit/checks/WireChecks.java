@@ -17,12 +17,12 @@ public final class WireChecks implements SimulatedNetwork.Observer {
   private final Simulation simulation;
   private final TreeMap<Long, Integer> leaders = new TreeMap<>();
   private final TreeMap<Long, int[]> votes = new TreeMap<>();
-  private final EntryTable entries;
+  private final LogMatchingChecks entries;
   private final long[] terms;
   private final int nodes;
 
   public WireChecks(Simulation simulation, int nodes) {
-    this.entries = new EntryTable(simulation);
+    this.entries = new LogMatchingChecks(simulation);
     this.simulation = simulation;
     this.nodes = nodes;
     this.terms = new long[nodes];
@@ -104,7 +104,7 @@ public final class WireChecks implements SimulatedNetwork.Observer {
   }
 
   /** All entries that were ever sent; what is written is held against them too. */
-  EntryTable entries() {
+  LogMatchingChecks entries() {
     return entries;
   }
 

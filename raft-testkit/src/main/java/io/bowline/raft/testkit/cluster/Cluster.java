@@ -1,15 +1,15 @@
 package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.checks.GhostLog;
-import io.bowline.raft.testkit.checks.History;
-import io.bowline.raft.testkit.checks.MessageMarks;
-import io.bowline.raft.testkit.checks.NodeBounds;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
+import io.bowline.raft.testkit.checks.LeaderStepDownChecks;
+import io.bowline.raft.testkit.checks.MessageCoverageRecorder;
 import io.bowline.raft.testkit.checks.ProtocolChecks;
-import io.bowline.raft.testkit.checks.QuorumContact;
-import io.bowline.raft.testkit.checks.Service;
-import io.bowline.raft.testkit.checks.SessionModel;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
 import io.bowline.raft.testkit.checks.WireChecks;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
+import io.bowline.raft.testkit.checks.model.ReferenceLog;
+import io.bowline.raft.testkit.checks.model.SessionModel;
 import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.service.ForeignCode;
@@ -38,55 +38,58 @@ public final class Cluster {
   private final SimulatedNetwork network;
   private final WireChecks wire;
   private final ProtocolChecks protocol;
-  private final MessageMarks messageMarks;
-  private final DeathMarks deaths = new DeathMarks(this);
+  private final MessageCoverageRecorder messageMarks;
+  private final CrashCoverageRecorder deaths = new CrashCoverageRecorder(this);
   private final List<SimulatedNode> nodes = new ArrayList<>();
-  private final Service<?, ?> service;
-  private final @Nullable Service<?, ?> neighbour;
+  private final ServiceRunContext<?, ?> service;
+  private final @Nullable ServiceRunContext<?, ?> neighbour;
 
   /** Of each group. */
-  private final List<History<?, ?>> histories = new ArrayList<>();
+  private final List<CheckedCallHistory<?, ?>> histories = new ArrayList<>();
 
   private final List<SimulatedClient<?, ?>> clients = new ArrayList<>();
   private final List<SimulatedClient<?, ?>> neighbourClients = new ArrayList<>();
   private final int machines;
 
   private boolean healed;
-  private final CalmPhases calm;
+  private final FaultFreePhases calm;
 
-  private final Operators operators;
+  private final MembershipOperators operators;
   private @Nullable Listener listener;
 
   public Cluster(Simulation simulation, ClusterSettings settings, Served<?, ?> application) {
     this.simulation = simulation;
     int asking = settings.clients().size() + (settings.neighbour() ? 1 : 0);
     this.machines = settings.nodes().size() + asking;
-    this.service = new Service<>(simulation, application, Names.GROUP);
+    this.service = new ServiceRunContext<>(simulation, application, Names.GROUP);
     this.neighbour =
-        settings.neighbour() ? new Service<>(simulation, new Ledger(), Names.NEIGHBOUR) : null;
+        settings.neighbour()
+            ? new ServiceRunContext<>(simulation, new Ledger(), Names.NEIGHBOUR)
+            : null;
     histories.add(service.history());
     if (neighbour != null) {
       histories.add(neighbour.history());
     }
     this.network = new SimulatedNetwork(simulation, settings.network(), machines);
     this.wire = new WireChecks(simulation, settings.nodes().size());
-    NodeBounds[] bounds =
-        settings.nodes().stream().map(NodeSettings::bounds).toArray(NodeBounds[]::new);
+    ConfiguredNodeLimits[] bounds =
+        settings.nodes().stream().map(NodeSettings::bounds).toArray(ConfiguredNodeLimits[]::new);
     this.protocol = new ProtocolChecks(simulation, wire, bounds);
     protocol.foundings().founders(settings.founders());
     protocol.sessions(new SessionModel(settings.group(), service.ghost()));
-    this.calm = new CalmPhases(this, settings);
-    QuorumContact contact = new QuorumContact(simulation, protocol, bounds);
+    this.calm = new FaultFreePhases(this, settings);
+    LeaderStepDownChecks contact = new LeaderStepDownChecks(simulation, protocol, bounds);
     WireObservers.add(this, contact, bounds);
-    this.operators = new Operators(this, contact, bounds);
+    this.operators = new MembershipOperators(this, contact, bounds);
     calm.holdToServing();
-    for (History<?, ?> calls : histories) {
+    for (CheckedCallHistory<?, ?> calls : histories) {
       calls.still().nodes(bounds.length);
       calls
           .modes()
           .leasesAre(() -> protocol.members().settings(settings.group()).leaseBoundNanos() > 0);
     }
-    this.messageMarks = new MessageMarks(simulation.marks(), protocol, settings.nodes().size());
+    this.messageMarks =
+        new MessageCoverageRecorder(simulation.marks(), protocol, settings.nodes().size());
     network.observe(messageMarks);
 
     for (int slot = 0; slot < settings.nodes().size(); slot++) {
@@ -116,21 +119,21 @@ public final class Cluster {
   }
 
   /** The application in this run. */
-  public Service<?, ?> service() {
+  public ServiceRunContext<?, ?> service() {
     return service;
   }
 
   /** What the second group of each host runs; {@code null} if there is none. */
-  public @Nullable Service<?, ?> neighbour() {
+  public @Nullable ServiceRunContext<?, ?> neighbour() {
     return neighbour;
   }
 
-  public GhostLog<?, ?> ghost() {
+  public ReferenceLog<?, ?> ghost() {
     return service.ghost();
   }
 
   /** What clients asked and were answered. */
-  public History<?, ?> history() {
+  public CheckedCallHistory<?, ?> history() {
     return service.history();
   }
 
@@ -148,7 +151,7 @@ public final class Cluster {
   }
 
   /** Who changes its membership. */
-  public Operators operators() {
+  public MembershipOperators operators() {
     return operators;
   }
 
@@ -201,7 +204,7 @@ public final class Cluster {
 
   private void census() {
     nodes.forEach(SimulatedNode::census);
-    histories.forEach(History::census);
+    histories.forEach(CheckedCallHistory::census);
     operators.checks().census();
     simulation.world(simulation.now() + CENSUS_NANOS, -1, "census", this::census);
   }
@@ -261,7 +264,7 @@ public final class Cluster {
   /** The clock stands and the processes run; what they wait for by it waits longer. */
   public void standClock(int slot, long nanos) {
     if (!isQuiet()) {
-      simulation.marks().hit(NodeMark.LEADER_CLOCK_STOOD);
+      simulation.marks().hit(NodeCoverage.LEADER_CLOCK_STOOD);
       suspendClock(slot, nanos);
       histories.forEach(calls -> calls.still().clockStands(slot, nanos));
     }
@@ -344,7 +347,7 @@ public final class Cluster {
   }
 
   /** Who died when, and whether all of them did at once. */
-  public DeathMarks deaths() {
+  public CrashCoverageRecorder deaths() {
     return deaths;
   }
 
@@ -354,7 +357,7 @@ public final class Cluster {
   }
 
   /** When nothing is wrong for a while. */
-  public CalmPhases calm() {
+  public FaultFreePhases calm() {
     return calm;
   }
 
@@ -374,7 +377,7 @@ public final class Cluster {
 
   /** Everything is whole again and every node is up. */
   public void heal() {
-    simulation.marks().hit(NodeMark.HEALED_FULLY);
+    simulation.marks().hit(NodeCoverage.HEALED_FULLY);
     heal(slot -> true, new Prng(0));
   }
 

@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.storage.directory.Renewal;
-import io.bowline.raft.testkit.checks.DurableGhost;
-import io.bowline.raft.testkit.checks.TermRuns;
+import io.bowline.raft.testkit.checks.model.DurableStateModel;
+import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param log that a start reads from it
  * @param vote likewise
  */
-public record DiskCopy(SimulatedDisk disk, TermRuns log, Ballot vote) {
+public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
   /** What stands on that machine's disk now. */
   public static DiskCopy of(Cluster cluster, int slot) {
     return of(cluster, slot, cluster.node(slot).disk().onDisk(new Prng(0)));
@@ -28,13 +28,13 @@ public record DiskCopy(SimulatedDisk disk, TermRuns log, Ballot vote) {
   }
 
   private static DiskCopy of(Cluster cluster, int slot, SimulatedDisk copy) {
-    DurableGhost durable = cluster.protocol().node(slot).durable();
+    DurableStateModel durable = cluster.protocol().node(slot).durable();
     return new DiskCopy(copy, durable.log().copy(), durable.ballot());
   }
 
   /** One that must not be read as its owner's own. */
   public static DiskCopy ofAnother(Cluster cluster, int slot) {
-    return new DiskCopy(of(cluster, slot).disk(), new TermRuns(), Ballot.NONE);
+    return new DiskCopy(of(cluster, slot).disk(), new LogTermModel(), Ballot.NONE);
   }
 
   /**
@@ -42,7 +42,7 @@ public record DiskCopy(SimulatedDisk disk, TermRuns log, Ballot vote) {
    * process is in a write, or the directory is none that can be renewed.
    */
   static @Nullable DiskCopy renewed(Cluster cluster, int slot, Prng random) {
-    DurableGhost durable = cluster.protocol().node(slot).durable();
+    DurableStateModel durable = cluster.protocol().node(slot).durable();
     if (cluster.node(slot).node() == null || !durable.rests()) {
       return null;
     }
@@ -58,7 +58,7 @@ public record DiskCopy(SimulatedDisk disk, TermRuns log, Ballot vote) {
   /** Nothing. */
   public static DiskCopy empty() {
     SimulatedDisk empty = new SimulatedDisk(new Prng(0), SimulatedDisk.FORCE_AT_ONCE);
-    return new DiskCopy(empty, new TermRuns(), Ballot.NONE);
+    return new DiskCopy(empty, new LogTermModel(), Ballot.NONE);
   }
 
   /** It takes the place of that machine's disk: nobody may count on what that one held. */

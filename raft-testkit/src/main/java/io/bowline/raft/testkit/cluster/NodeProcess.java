@@ -4,13 +4,13 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.runtime.NodeEnvironment;
-import io.bowline.raft.runtime.SimulatorDoor;
+import io.bowline.raft.runtime.exec.EnvironmentInjector;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.SegmentedStorage;
-import io.bowline.raft.testkit.checks.BoundsChecks;
-import io.bowline.raft.testkit.checks.Service;
-import io.bowline.raft.testkit.checks.WatchedStorage;
+import io.bowline.raft.testkit.checks.ObservedStorage;
+import io.bowline.raft.testkit.checks.ResourceLimitChecks;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
 import io.bowline.raft.testkit.disk.ProcessDisk;
 import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Names;
@@ -94,7 +94,7 @@ final class NodeProcess {
   }
 
   /** Whether it keeps to its bounds. */
-  void census(BoundsChecks bounds) {
+  void census(ResourceLimitChecks bounds) {
     if (environment != null && !life.isDead()) {
       boolean paused = environment.stands() || life.pausedUntil() > cluster.simulation().now();
       int timers = environment.timers() / Math.max(1, groups.size());
@@ -107,7 +107,7 @@ final class NodeProcess {
   void open(Membership initial, Prng random) throws RaftException {
     int slot = machine.slot();
     NodeSettings settings = machine.settings();
-    Service<?, ?> neighbour =
+    ServiceRunContext<?, ?> neighbour =
         slot < cluster.protocol().foundings().founders() ? cluster.neighbour() : null;
     SimulatedEnvironment world =
         new SimulatedEnvironment(
@@ -126,12 +126,12 @@ final class NodeProcess {
             .cluster(Names.CLUSTER)
             .node(cluster.id(slot))
             .transport(cluster.network().transport(life, Names.address(slot)))
-            .metrics(new Gauges(cluster.protocol(), slot, life, machine.foreign()));
-    SimulatorDoor.enter(builder, world);
+            .metrics(new NodeGauges(cluster.protocol(), slot, life, machine.foreign()));
+    EnvironmentInjector.enter(builder, world);
     RaftHost opened = builder.open();
     host = opened;
     StorageProvider watched =
-        WatchedStorage.provider(place(Names.DIRECTORY, world), machine.checks());
+        ObservedStorage.provider(place(Names.DIRECTORY, world), machine.checks());
     serve(cluster.service(), opened, watched, initial, random.split("embedder"));
     if (neighbour != null) {
       StorageProvider beside = place(Names.NEIGHBOURS_DIRECTORY, world);
@@ -145,7 +145,11 @@ final class NodeProcess {
   }
 
   private <C, R> void serve(
-      Service<C, R> service, RaftHost on, StorageProvider place, Membership initial, Prng random)
+      ServiceRunContext<C, R> service,
+      RaftHost on,
+      StorageProvider place,
+      Membership initial,
+      Prng random)
       throws RaftException {
     groups.add(new ServedGroup<>(cluster, machine, life, service, on, place, initial, random));
   }
@@ -186,6 +190,6 @@ final class NodeProcess {
                   disk.openFiles()));
     }
     groups.forEach(ServedGroup::requireAllTold);
-    cluster.simulation().marks().hit(NodeMark.CLOSED_AND_STILL);
+    cluster.simulation().marks().hit(NodeCoverage.CLOSED_AND_STILL);
   }
 }

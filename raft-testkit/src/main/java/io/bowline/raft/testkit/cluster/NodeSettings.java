@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.cluster;
 
-import io.bowline.raft.testkit.checks.NodeBounds;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.simulation.Prng;
 
 /**
@@ -114,8 +114,8 @@ public record NodeSettings(
   }
 
   /** What the checks hold the node to. */
-  public NodeBounds bounds() {
-    return new NodeBounds(
+  public ConfiguredNodeLimits bounds() {
+    return new ConfiguredNodeLimits(
         heartbeatNanos,
         electionTimeoutNanos,
         stageNanos,

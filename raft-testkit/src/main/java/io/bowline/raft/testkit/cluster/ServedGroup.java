@@ -10,8 +10,8 @@ import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.testkit.checks.MemberMark;
-import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
+import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.service.ForeignCodec;
 import io.bowline.raft.testkit.service.Seam;
@@ -36,11 +36,11 @@ public final class ServedGroup<C, R> {
   private final Life life;
   private final ForeignCode foreign;
   private final boolean isFirst;
-  private final WatchedMachine<C, R> applied;
+  private final ObservedStateMachine<C, R> applied;
   private final RaftNode<C, R> node;
-  private final Embedder<C, R> embedder;
-  private final CalmCaller<C, R> calmCaller;
-  private final Service<C, R> service;
+  private final EmbeddedCaller<C, R> embedder;
+  private final FaultFreeCaller<C, R> calmCaller;
+  private final ServiceRunContext<C, R> service;
   private final boolean wasRemoved;
   private boolean halted;
   private @Nullable Membership toldMembership;
@@ -50,7 +50,7 @@ public final class ServedGroup<C, R> {
       Cluster cluster,
       SimulatedNode machine,
       Life life,
-      Service<C, R> service,
+      ServiceRunContext<C, R> service,
       RaftHost host,
       StorageProvider place,
       Membership initial,
@@ -63,7 +63,7 @@ public final class ServedGroup<C, R> {
     this.foreign = machine.foreign();
     this.isFirst = service == cluster.service();
     this.wasRemoved = cluster.protocol().foundings().removedAt(machine.slot()) > 0;
-    this.applied = WatchedMachine.of(cluster, service, machine.slot(), foreign);
+    this.applied = ObservedStateMachine.of(cluster, service, machine.slot(), foreign);
     GroupBuilder<C, R> group =
         host.group(service.group(), applied)
             .commands(ForeignCodec.ofCommands(service.commands(), foreign))
@@ -75,10 +75,10 @@ public final class ServedGroup<C, R> {
             .listener(new Watch());
     this.node =
         isFirst ? machine.script().open(group, place, initial) : group.bootstrapOrResume(initial);
-    this.embedder = new Embedder<>(service, machine.slot(), life, node, random, foreign);
+    this.embedder = new EmbeddedCaller<>(service, machine.slot(), life, node, random, foreign);
     embedder.begin(machine.settings().embedderNanos());
     this.calmCaller =
-        new CalmCaller<>(
+        new FaultFreeCaller<>(
             cluster,
             service,
             machine.settings(),
@@ -188,7 +188,10 @@ public final class ServedGroup<C, R> {
     public void removed(long index) {
       if (isFirst && !life.isDead()) {
         cluster.operators().checks().removed(machine.slot(), index);
-        cluster.simulation().marks().hitIf(wasRemoved, MemberMark.TOLD_OF_REMOVAL_AFTER_START);
+        cluster
+            .simulation()
+            .marks()
+            .hitIf(wasRemoved, MembershipCoverage.TOLD_OF_REMOVAL_AFTER_START);
       }
       foreign.called(Seam.LISTENER);
     }

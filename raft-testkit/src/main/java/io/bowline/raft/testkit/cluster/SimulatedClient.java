@@ -4,9 +4,9 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.testkit.checks.Call;
-import io.bowline.raft.testkit.checks.History;
-import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
+import io.bowline.raft.testkit.checks.RecordedCall;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.simulation.Event;
 import io.bowline.raft.testkit.simulation.Life;
@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
 /** One machine that runs the client as it ships, and asks it for something now and then. */
 public final class SimulatedClient<C, R> {
   private final Cluster cluster;
-  private final Service<C, R> service;
+  private final ServiceRunContext<C, R> service;
   private final Simulation simulation;
   private final int slot;
   private final ClientSettings settings;
-  private final History<C, R> history;
+  private final CheckedCallHistory<C, R> history;
   private final Prng random;
   private final SimulatedClock clock;
   private @Nullable Life life;
@@ -39,7 +39,8 @@ public final class SimulatedClient<C, R> {
   /** The last call that ended was refused for want of room. */
   private boolean isFull;
 
-  SimulatedClient(Cluster cluster, Service<C, R> service, int slot, ClientSettings settings) {
+  SimulatedClient(
+      Cluster cluster, ServiceRunContext<C, R> service, int slot, ClientSettings settings) {
     this.cluster = cluster;
     this.simulation = cluster.simulation();
     this.slot = slot;
@@ -155,7 +156,7 @@ public final class SimulatedClient<C, R> {
     }
     inFlight++;
     boolean query = random.chance(settings.queries());
-    Call<C> call = history.invokedInAnyMode(slot, query, random);
+    RecordedCall<C> call = history.invokedInAnyMode(slot, query, random);
     call.endsWithin(settings.timeoutNanos());
     CompletableFuture<Outcome<R>> future =
         call.isQuery() ? asked.query(call.value(), call.mode()) : asked.submit(call.value());

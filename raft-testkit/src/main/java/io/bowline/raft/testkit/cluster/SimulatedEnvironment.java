@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.client.ClientEnvironment;
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.runtime.NodeEnvironment;
-import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.simulation.Event;
 import io.bowline.raft.testkit.simulation.Life;

@@ -27,16 +27,16 @@ public final class SimulatedNode {
   private final NodeSettings settings;
   private final Membership initial;
   private final Prng random;
-  private final Standstill standstill;
+  private final PauseDurations standstill;
   private final SimulatedDisk disk;
   private final SimulatedClock clock;
   private final StorageChecks checks;
   private final StorageOptions options;
   private final ForeignCode foreignCode;
-  private final ArmedDeath armed;
+  private final DiskOperationCrash armed;
   private final StartScript script;
   private @Nullable NodeProcess process;
-  private @Nullable NodeEnding ending;
+  private @Nullable NodeShutdown ending;
   private int lives;
   private boolean startsAgain;
   private long notBefore;
@@ -54,7 +54,7 @@ public final class SimulatedNode {
     this.initial = initial;
     this.random = simulation.random("node " + slot);
     DiskTiming timing = new DiskTiming(random.split("timing"), settings.forceNanos());
-    this.standstill = new Standstill(cluster, this, timing);
+    this.standstill = new PauseDurations(cluster, this, timing);
     this.disk = new SimulatedDisk(random.split("disk"), timing.forces(simulation, slot));
     disk.keepWholePages(settings.wholePages());
     disk.writeUnit(random.split("unit").nextBoolean() ? SimulatedFile.PAGE : 1);
@@ -63,7 +63,7 @@ public final class SimulatedNode {
             random.split("clock").nextLong(1L << 50), settings.clockPartsPerMillion());
     this.options = new StorageOptions(settings.segmentBytes(), settings.blockAlignment());
     this.script = new StartScript(cluster, slot);
-    this.armed = new ArmedDeath(cluster, this);
+    this.armed = new DiskOperationCrash(cluster, this);
     this.foreignCode = new ForeignCode(simulation);
     this.checks = new StorageChecks(simulation, cluster.protocol(), disk, slot);
     cluster.protocol().add(slot, checks);
@@ -134,7 +134,7 @@ public final class SimulatedNode {
       return;
     }
     if (lives == 0 && simulation.now() < notBefore) {
-      simulation.marks().hit(NodeMark.STARTED_LATE);
+      simulation.marks().hit(NodeCoverage.STARTED_LATE);
       simulation.world(notBefore, slot, "starts late", this::start);
       return;
     }
@@ -147,7 +147,7 @@ public final class SimulatedNode {
     failuresBefore = disk.failures();
     startedAt = simulation.now();
     boolean soon = simulation.now() - endedAt < 100_000_000L;
-    simulation.marks().hitIf(lives > 1 && soon, NodeMark.STARTED_WITHIN_100_MS);
+    simulation.marks().hitIf(lives > 1 && soon, NodeCoverage.STARTED_WITHIN_100_MS);
     armed.started(fresh);
     checks.starts().begins();
     simulation.run(() -> open(fresh));
@@ -198,12 +198,12 @@ public final class SimulatedNode {
       tell("started");
     } catch (RaftException e) {
       if (diskHasFailed()) {
-        simulation.marks().hit(NodeMark.START_FAILED);
+        simulation.marks().hit(NodeCoverage.START_FAILED);
         crash();
         return;
       }
       if (cluster.protocol().isSpoilt(slot)) { // repair is not there yet: it stays down
-        simulation.marks().hit(NodeMark.DAMAGE_REFUSED);
+        simulation.marks().hit(NodeCoverage.DAMAGE_REFUSED);
         retire();
         return;
       }
@@ -219,10 +219,10 @@ public final class SimulatedNode {
   /** A node of that life has ended itself. */
   void halted(Life mine, String reason) {
     tell("halted");
-    simulation.marks().hit(NodeMark.NODE_HALTED);
+    simulation.marks().hit(NodeCoverage.NODE_HALTED);
     boolean byDisk = diskHasFailed() || cluster.protocol().isSpoilt(slot);
     boolean byForeignCode = !byDisk && foreignCode.mayEndTheNode() != null;
-    simulation.marks().hitIf(byForeignCode, NodeMark.HALTED_BY_FOREIGN_CODE);
+    simulation.marks().hitIf(byForeignCode, NodeCoverage.HALTED_BY_FOREIGN_CODE);
     if (byForeignCode && !reason.contains(Thrown.TEXT)) {
       throw simulation.failure(
           "HALT_SAYS_WHY", cluster.id(slot) + " halted, and not for what was thrown: " + reason);
@@ -237,7 +237,7 @@ public final class SimulatedNode {
   /** The process is gone, the machine is not. */
   void crash() {
     if (isUp()) {
-      simulation.marks().hitIf(leads(), NodeMark.LEADER_CRASHED);
+      simulation.marks().hitIf(leads(), NodeCoverage.LEADER_CRASHED);
       end();
       checks.crashed(disk.failures() > 0);
       disk.processCrash();
@@ -248,7 +248,7 @@ public final class SimulatedNode {
   /** The machine loses its power; neighbours of what was being written are spoilt so likely. */
   public void powerCut(double survival, double spoilt) {
     if (isUp()) {
-      simulation.marks().hitIf(leads(), NodeMark.LEADER_LOST_POWER);
+      simulation.marks().hitIf(leads(), NodeCoverage.LEADER_LOST_POWER);
       end();
     }
     checks.crashed(true);
@@ -264,7 +264,7 @@ public final class SimulatedNode {
   private void end() {
     if (process != null) {
       endedAt = simulation.now();
-      simulation.marks().hitIf(cluster.isCandidate(slot), NodeMark.CANDIDATE_CRASHED);
+      simulation.marks().hitIf(cluster.isCandidate(slot), NodeCoverage.CANDIDATE_CRASHED);
       process.life().end();
       cluster.deaths().died(slot);
       process.disk().die();
@@ -287,13 +287,13 @@ public final class SimulatedNode {
     if (node() == null || mine == null || ending != null) {
       return;
     }
-    simulation.marks().hitIf(leads(), NodeMark.LEADER_CLOSED);
+    simulation.marks().hitIf(leads(), NodeCoverage.LEADER_CLOSED);
     endInOrder(mine);
   }
 
   private void endInOrder(NodeProcess mine) {
     if (ending == null) {
-      NodeEnding begun = new NodeEnding(simulation, this, mine, this::endedInOrder);
+      NodeShutdown begun = new NodeShutdown(simulation, this, mine, this::endedInOrder);
       ending = begun;
       begun.begin();
     }
@@ -319,12 +319,12 @@ public final class SimulatedNode {
   }
 
   /** What kills this process, or the next one, around one of its changes to the disk. */
-  public ArmedDeath armed() {
+  public DiskOperationCrash armed() {
     return armed;
   }
 
   /** For how long its process and its disk stand still. */
-  Standstill standstill() {
+  PauseDurations standstill() {
     return standstill;
   }
 

@@ -6,7 +6,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.testkit.checks.Foundings;
+import io.bowline.raft.testkit.checks.BootstrapChecks;
 import java.util.stream.IntStream;
 
 /** How the process on a machine opens its group, and whether there is one at all. */
@@ -82,7 +82,7 @@ public final class StartScript {
 
   /** Only a founder that is complete keeps the empty others from founding again (identity 7). */
   void hasAnotherDisk() {
-    Foundings foundings = cluster.protocol().foundings();
+    BootstrapChecks foundings = cluster.protocol().foundings();
     boolean isGuarded =
         IntStream.range(0, cluster.protocol().foundings().founders())
             .anyMatch(other -> other != slot && foundings.isComplete(other));

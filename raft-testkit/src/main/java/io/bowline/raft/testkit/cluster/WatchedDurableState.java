@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.cluster;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.DurableState;
 import io.bowline.raft.model.StateRecord;
-import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
 import io.bowline.raft.testkit.checks.StateCallMark;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.service.Replica;
@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * last command and a checksum of all other records. Whichever transaction a restart recovers, its
  * checkpoint determines which records and which state the replica must have.
  */
-final class WatchedDurableState<C, R> extends WatchedSnapshots<C, R> implements DurableState {
+final class WatchedDurableState<C, R> extends ObservedSnapshotMachine<C, R>
+    implements DurableState {
   private static final byte[] CHECKPOINT_KEY =
       "testkit.checkpoint".getBytes(StandardCharsets.US_ASCII);
   private static final int CHECKPOINT_BYTES = 3 * Long.BYTES;
@@ -35,7 +36,7 @@ final class WatchedDurableState<C, R> extends WatchedSnapshots<C, R> implements 
   /** The checkpoint index during a restore, when the state is undefined. */
   private static final long RESTORING = -1;
 
-  private final Service<C, R> service;
+  private final ServiceRunContext<C, R> service;
   private final int slot;
   private final Replica<C, R> replica;
   private final DurableState state;
@@ -49,7 +50,7 @@ final class WatchedDurableState<C, R> extends WatchedSnapshots<C, R> implements 
 
   WatchedDurableState(
       Cluster cluster,
-      Service<C, R> service,
+      ServiceRunContext<C, R> service,
       int slot,
       Replica<C, R> replica,
       DurableState state,

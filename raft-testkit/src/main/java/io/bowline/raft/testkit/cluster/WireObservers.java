@@ -1,13 +1,13 @@
 package io.bowline.raft.testkit.cluster;
 
+import io.bowline.raft.testkit.checks.LeaderStepDownChecks;
 import io.bowline.raft.testkit.checks.MessageRateChecks;
-import io.bowline.raft.testkit.checks.NodeBounds;
 import io.bowline.raft.testkit.checks.ProtocolChecks;
-import io.bowline.raft.testkit.checks.QuorumContact;
 import io.bowline.raft.testkit.checks.ReadChecks;
 import io.bowline.raft.testkit.checks.RetransmitBudget;
-import io.bowline.raft.testkit.checks.SentBuffers;
-import io.bowline.raft.testkit.checks.WindowChecks;
+import io.bowline.raft.testkit.checks.SendWindowChecks;
+import io.bowline.raft.testkit.checks.SentBufferChecks;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Simulation;
 
@@ -18,13 +18,13 @@ import io.bowline.raft.testkit.simulation.Simulation;
 final class WireObservers {
   private WireObservers() {}
 
-  static void add(Cluster cluster, QuorumContact contact, NodeBounds[] bounds) {
+  static void add(Cluster cluster, LeaderStepDownChecks contact, ConfiguredNodeLimits[] bounds) {
     Simulation simulation = cluster.simulation();
     SimulatedNetwork network = cluster.network();
     ProtocolChecks protocol = cluster.protocol();
     network.observe(cluster.wire());
     network.observe(protocol);
-    network.observe(new WindowChecks(simulation, bounds));
+    network.observe(new SendWindowChecks(simulation, bounds));
     network.observe(new RetransmitBudget(simulation, bounds));
     network.observe(new MessageRateChecks(simulation, bounds));
     network.observe(contact);
@@ -33,8 +33,8 @@ final class WireObservers {
     cluster.service().readsAreConfirmedBy(reads);
     network.observe(protocol.applied());
     cluster.history().watches().areHeldAgainst(protocol.applied());
-    if (SentBuffers.isOnIn(simulation)) {
-      network.observe(new SentBuffers(simulation));
+    if (SentBufferChecks.isOnIn(simulation)) {
+      network.observe(new SentBufferChecks(simulation));
     }
     network.observers().directoriesAre(protocol.foundings()::directory);
   }

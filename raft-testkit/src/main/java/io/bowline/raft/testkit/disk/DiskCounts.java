@@ -46,17 +46,17 @@ public final class DiskCounts {
   }
 
   public void countMarks(Marks marks) {
-    marks.hitIf(namesLost > 0, DiskMark.NAMES_LOST);
-    marks.hitIf(sectorsLost > 0, DiskMark.SECTORS_LOST);
-    marks.hitIf(sectorsKept > 0, DiskMark.SECTORS_KEPT);
-    marks.hitIf(sectorsSpoilt > 0, DiskMark.NEIGHBOUR_SPOILT);
-    marks.hitIf(lengthsLost > 0, DiskMark.FILE_LENGTH_LOST);
-    marks.hitIf(evicted > 0, DiskMark.CACHE_EVICTED);
-    marks.hitIf(seals > 0, DiskMark.SEGMENT_SEALED);
-    marks.hitIf(lacks > 0, DiskMark.NO_ROOM);
-    marks.hitIf(withoutHandle > 0, DiskMark.NO_HANDLE);
-    marks.hitIf(postponed > 0, DiskMark.SNAPSHOT_POSTPONED);
-    marks.hitIf(ownWithoutRoom > 0, DiskMark.SNAPSHOT_WITHOUT_ROOM);
-    marks.hitIf(receivedWithoutRoom > 0, DiskMark.TRANSFER_WITHOUT_ROOM);
+    marks.hitIf(namesLost > 0, DiskCoverage.NAMES_LOST);
+    marks.hitIf(sectorsLost > 0, DiskCoverage.SECTORS_LOST);
+    marks.hitIf(sectorsKept > 0, DiskCoverage.SECTORS_KEPT);
+    marks.hitIf(sectorsSpoilt > 0, DiskCoverage.NEIGHBOUR_SPOILT);
+    marks.hitIf(lengthsLost > 0, DiskCoverage.FILE_LENGTH_LOST);
+    marks.hitIf(evicted > 0, DiskCoverage.CACHE_EVICTED);
+    marks.hitIf(seals > 0, DiskCoverage.SEGMENT_SEALED);
+    marks.hitIf(lacks > 0, DiskCoverage.NO_ROOM);
+    marks.hitIf(withoutHandle > 0, DiskCoverage.NO_HANDLE);
+    marks.hitIf(postponed > 0, DiskCoverage.SNAPSHOT_POSTPONED);
+    marks.hitIf(ownWithoutRoom > 0, DiskCoverage.SNAPSHOT_WITHOUT_ROOM);
+    marks.hitIf(receivedWithoutRoom > 0, DiskCoverage.TRANSFER_WITHOUT_ROOM);
   }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProcessDisk implements Disk {
   private final SimulatedDisk disk;
-  private final SnapshotSteps steps = new SnapshotSteps();
+  private final SnapshotStepTracker steps = new SnapshotStepTracker();
   private boolean dead;
   private int openFiles;
   private int changesLeft;
@@ -51,7 +51,7 @@ public final class ProcessDisk implements Disk {
   }
 
   /** How far it is with its snapshots. */
-  public SnapshotSteps steps() {
+  public SnapshotStepTracker steps() {
     return steps;
   }
 

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.checks.DurableGhost;
+import io.bowline.raft.testkit.checks.model.DurableStateModel;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.DiskCopy;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
@@ -58,7 +58,7 @@ sealed interface DamageFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       SimulatedNode machine = cluster.node(slot);
-      DurableGhost durable = cluster.protocol().node(slot).durable();
+      DurableStateModel durable = cluster.protocol().node(slot).durable();
       if (durable.isDown()) {
         return () -> {};
       }
@@ -127,7 +127,7 @@ sealed interface DamageFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      DurableGhost durable = cluster.protocol().node(slot).durable();
+      DurableStateModel durable = cluster.protocol().node(slot).durable();
       if (!cluster.maySpoil(slot) || durable.isDown() || !durable.canRot()) {
         return () -> {};
       }
@@ -150,7 +150,7 @@ sealed interface DamageFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      DurableGhost durable = cluster.protocol().node(slot).durable();
+      DurableStateModel durable = cluster.protocol().node(slot).durable();
       if (!cluster.maySpoil(slot) || durable.isDown() || !durable.canRot()) {
         return () -> {};
       }
@@ -189,7 +189,7 @@ sealed interface DamageFault extends Fault {
         cluster.powerCut(slot, survival, SPOILT);
         return;
       }
-      DurableGhost durable = cluster.protocol().node(slot).durable();
+      DurableStateModel durable = cluster.protocol().node(slot).durable();
       boolean safe =
           cluster.maySpoil(slot)
               && !durable.isDown()

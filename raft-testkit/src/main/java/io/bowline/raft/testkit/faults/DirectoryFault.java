@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.checks.DurableGhost;
+import io.bowline.raft.testkit.checks.model.DurableStateModel;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.DiskCopy;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
@@ -48,7 +48,7 @@ public sealed interface DirectoryFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      DurableGhost durable = cluster.protocol().node(slot).durable();
+      DurableStateModel durable = cluster.protocol().node(slot).durable();
       if (durable.isDown() || !durable.rests()) {
         return () -> {};
       }
@@ -78,7 +78,7 @@ public sealed interface DirectoryFault extends Fault {
 
     private void putBack(Cluster cluster, int slot, DiskCopy copy, int before) {
       SimulatedNode machine = cluster.node(slot);
-      DurableGhost durable = cluster.protocol().node(slot).durable();
+      DurableStateModel durable = cluster.protocol().node(slot).durable();
       boolean safe =
           cluster.maySpoil(slot)
               && machine.lives() - before >= starts
@@ -109,7 +109,7 @@ public sealed interface DirectoryFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      DurableGhost durable = cluster.protocol().node(slot).durable();
+      DurableStateModel durable = cluster.protocol().node(slot).durable();
       if (!cluster.maySpoil(slot) || durable.isDown() || !durable.rests()) {
         return () -> {};
       }

@@ -33,7 +33,7 @@ public record FaultSchedule(List<Strike> strikes) {
     /** As a line of {@link FaultSchedule#format}. */
     @Override
     public String toString() {
-      return seconds(atNanos) + " for " + seconds(lengthNanos) + " " + FaultText.format(fault);
+      return seconds(atNanos) + " for " + seconds(lengthNanos) + " " + FaultTextCodec.format(fault);
     }
   }
 
@@ -85,7 +85,7 @@ public record FaultSchedule(List<Strike> strikes) {
     if (parts.length < 4 || !parts[1].equals("for")) {
       throw new IllegalArgumentException("a strike reads '1.5s for 2s Fault name=value ...'");
     }
-    return new Strike(nanos(parts[0]), FaultText.parse(parts[3]), nanos(parts[2]));
+    return new Strike(nanos(parts[0]), FaultTextCodec.parse(parts[3]), nanos(parts[2]));
   }
 
   private static String seconds(long nanos) {

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.Cluster;
-import io.bowline.raft.testkit.network.FalseHints;
+import io.bowline.raft.testkit.network.FalsePeerExitInjector;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.time.Duration;
 import java.util.List;
@@ -70,7 +70,7 @@ public sealed interface LeadershipFault extends Fault {
   record Transfer(Aim aim, Mishap mishap, long order) implements LeadershipFault {
     @Override
     public Runnable strike(Cluster cluster) {
-      return TroubledTransfer.begin(cluster, this);
+      return LeadershipTransferScenario.begin(cluster, this);
     }
   }
 
@@ -88,7 +88,7 @@ public sealed interface LeadershipFault extends Fault {
           .ask(
               List.of(new MemberChange.Describe(node, priority, attributes)),
               Duration.ofSeconds(2));
-      Storm storm = new Storm(cluster, cluster.slot(node));
+      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, cluster.slot(node));
       if (vice != Vice.NONE) {
         storm.later(gapNanos, () -> attack(cluster, storm));
       }
@@ -100,7 +100,7 @@ public sealed interface LeadershipFault extends Fault {
       };
     }
 
-    private void attack(Cluster cluster, Storm storm) {
+    private void attack(Cluster cluster, ScenarioFaultInjector storm) {
       int slot = cluster.slot(node);
       if (vice == Vice.CRASH_LOOP) {
         cluster.crash(slot);
@@ -135,7 +135,7 @@ public sealed interface LeadershipFault extends Fault {
       if (leader < 0 || leader == asker) {
         return () -> {};
       }
-      Storm storm = new Storm(cluster, leader);
+      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, leader);
       storm.keepWritersAway(true); // or its log would be too short for a vote
       storm.later(DRAIN_NANOS, () -> storm.cut(asker, true));
       storm.later(
@@ -176,7 +176,9 @@ public sealed interface LeadershipFault extends Fault {
       int leader = cluster.leaderSlot();
       if (leader >= 0) {
         told.forEach(
-            node -> FalseHints.tell(cluster.network(), cluster.slot(node), cluster.id(leader)));
+            node ->
+                FalsePeerExitInjector.tell(
+                    cluster.network(), cluster.slot(node), cluster.id(leader)));
       }
       return () -> {};
     }

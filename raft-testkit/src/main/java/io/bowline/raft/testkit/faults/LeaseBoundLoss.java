@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
-import io.bowline.raft.testkit.checks.NamedMembers;
+import io.bowline.raft.testkit.checks.model.MemberIncarnations;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
@@ -33,19 +33,19 @@ final class LeaseBoundLoss {
   private final Cluster cluster;
   private final int leader;
   private final int voter;
-  private final Storm storm;
+  private final ScenarioFaultInjector storm;
 
   private LeaseBoundLoss(Cluster cluster, int leader, int voter) {
     this.cluster = cluster;
     this.leader = leader;
     this.voter = voter;
-    this.storm = new Storm(cluster, leader);
+    this.storm = new ScenarioFaultInjector(cluster, leader);
   }
 
   /** Starts the fault if the cluster's state allows it, and returns the action that ends it. */
   static Runnable inject(Cluster cluster, int voter) {
     int leader = cluster.leaderSlot();
-    NamedMembers.Committed current = cluster.operators().read();
+    MemberIncarnations.Committed current = cluster.operators().read();
     if (leader < 0 || leader == voter || current == null || cluster.size() < 3) {
       return () -> {};
     }
@@ -61,7 +61,7 @@ final class LeaseBoundLoss {
   }
 
   private void compact() {
-    NamedMembers.Committed current = cluster.operators().read();
+    MemberIncarnations.Committed current = cluster.operators().read();
     if (current == null || cluster.leaderSlot() != leader || cluster.calm().isQuiet()) {
       return;
     }

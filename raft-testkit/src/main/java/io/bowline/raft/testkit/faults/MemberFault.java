@@ -2,13 +2,13 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.testkit.checks.Majorities;
-import io.bowline.raft.testkit.checks.MemberMark;
-import io.bowline.raft.testkit.checks.NamedMembers;
+import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
+import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.cluster.Cluster;
-import io.bowline.raft.testkit.cluster.Errand;
-import io.bowline.raft.testkit.cluster.WishDraw;
-import io.bowline.raft.testkit.cluster.WishKind;
+import io.bowline.raft.testkit.cluster.MembershipChangeGenerator;
+import io.bowline.raft.testkit.cluster.MembershipChangeKind;
+import io.bowline.raft.testkit.cluster.OperatorRequest;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
@@ -66,10 +66,10 @@ public sealed interface MemberFault extends Fault {
    *
    * @param order decides of whom, how patiently, whether forced, and when the trouble comes
    */
-  record Change(WishKind wish, Trouble trouble, long order) implements MemberFault {
+  record Change(MembershipChangeKind wish, Trouble trouble, long order) implements MemberFault {
     @Override
     public Runnable strike(Cluster cluster) {
-      return TroubledChange.begin(cluster, wish, trouble, new Prng(order));
+      return MembershipChangeScenario.begin(cluster, wish, trouble, new Prng(order));
     }
   }
 
@@ -92,7 +92,7 @@ public sealed interface MemberFault extends Fault {
   record LastOfTwo() implements MemberFault {
     @Override
     public Runnable strike(Cluster cluster) {
-      return Abdication.begin(cluster);
+      return TwoVoterRemovalScenario.begin(cluster);
     }
   }
 
@@ -108,23 +108,23 @@ public sealed interface MemberFault extends Fault {
 
     @Override
     public Runnable strike(Cluster cluster) {
-      NamedMembers.Committed read = cluster.operators().read();
+      MemberIncarnations.Committed read = cluster.operators().read();
       List<Member> others =
-          new ArrayList<>(read == null ? List.of() : Majorities.incoming(read.membership()));
+          new ArrayList<>(read == null ? List.of() : ReferenceQuorum.incoming(read.membership()));
       boolean hasRoom = IntStream.range(0, cluster.size()).anyMatch(cluster.operators()::isFree);
       if (others.size() < 3 || !hasRoom) {
         return () -> {};
       }
       Prng random = new Prng(order);
       int away = Names.slot(others.remove(random.nextInt(others.size())).id());
-      Storm storm = new Storm(cluster, away);
+      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, away);
       storm.cutFromAll(true);
       replaceNext(cluster, storm, others, random);
       return storm::end;
     }
 
     private static void replaceNext(
-        Cluster cluster, Storm storm, List<Member> others, Prng random) {
+        Cluster cluster, ScenarioFaultInjector storm, List<Member> others, Prng random) {
       Membership now = Objects.requireNonNull(cluster.protocol().members().committed());
       Member next =
           now.members().stream()
@@ -134,15 +134,16 @@ public sealed interface MemberFault extends Fault {
               .findFirst()
               .orElse(null);
       if (next == null) {
-        cluster.simulation().marks().hit(MemberMark.ALL_OTHERS_REPLACED);
+        cluster.simulation().marks().hit(MembershipCoverage.ALL_OTHERS_REPLACED);
         storm.end();
         return;
       }
       Runnable again =
           () -> storm.later(PAUSE_NANOS, () -> replaceNext(cluster, storm, others, random));
-      WishDraw draw = new WishDraw(cluster, now, random).replace(next);
+      MembershipChangeGenerator draw =
+          new MembershipChangeGenerator(cluster, now, random).replace(next);
       draw.newcomers().forEach(cluster::restart);
-      Errand errand = cluster.operators().ask(draw.changes(), PATIENCE);
+      OperatorRequest errand = cluster.operators().ask(draw.changes(), PATIENCE);
       if (errand == null) {
         again.run();
       } else {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets faults strike, writes down what struck and undoes it when its time has come: those that are
- * given, or those that {@link FaultMix} draws.
+ * given, or those that {@link FaultGenerator} draws.
  */
 public final class Nemesis {
   /** What lasts longer is a property of the run, and no fault among others. */
@@ -66,7 +66,7 @@ public final class Nemesis {
   /** Lets strike what is given, or draws which kinds of faults this seed has. */
   public void begin(Duration length) {
     if (given == null) {
-      new FaultMix(simulation, cluster, this).begin();
+      new FaultGenerator(simulation, cluster, this).begin();
       drawCalm(length.toNanos());
       return;
     }
@@ -124,7 +124,7 @@ public final class Nemesis {
 
   /** Now, if its area is on and its machines are there; behind a calm if there is one. */
   void strike(Fault fault, long length) {
-    if (stopped || !areas.contains(fault.area()) || !FaultText.fits(fault, cluster)) {
+    if (stopped || !areas.contains(fault.area()) || !FaultTextCodec.fits(fault, cluster)) {
       return;
     }
     if (cluster.calm().isQuiet()) {
@@ -139,7 +139,7 @@ public final class Nemesis {
     }
     if (simulation.isObserved()) {
       long until = simulation.now() + length;
-      simulation.observer().fault(simulation.now(), until, FaultText.format(fault));
+      simulation.observer().fault(simulation.now(), until, FaultTextCodec.format(fault));
     }
     if (fault instanceof CalmFault) {
       beCalm(fault, length);

@@ -3,10 +3,10 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.checks.NamedMembers;
-import io.bowline.raft.testkit.checks.Wish;
+import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.cluster.Cluster;
-import io.bowline.raft.testkit.cluster.Errand;
+import io.bowline.raft.testkit.cluster.OperatorRequest;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Names;
@@ -39,7 +39,8 @@ public sealed interface OperatorFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       Duration patience = Duration.ofSeconds(1);
-      Errand demotion = cluster.operators().ask(List.of(new MemberChange.Demote(node)), patience);
+      OperatorRequest demotion =
+          cluster.operators().ask(List.of(new MemberChange.Demote(node)), patience);
       Runnable back =
           () -> {
             if (!cluster.isHealed()) {
@@ -65,15 +66,17 @@ public sealed interface OperatorFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int old = cluster.leaderSlot();
       RaftNode<?, ?> leader = old < 0 ? null : cluster.node(old).node();
-      NamedMembers.Committed read = cluster.operators().read();
+      MemberIncarnations.Committed read = cluster.operators().read();
       if (leader == null || read == null || cluster.size() < 3) {
         return () -> {};
       }
-      Storm storm = new Storm(cluster, old);
+      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, old);
       storm.cutFromAll(true);
       List<MemberChange> move =
           List.of(new MemberChange.Move(node, Names.alias(cluster.slot(node))));
-      Wish wish = new Wish(move, read.membership(), read.index(), true, cluster.simulation().now());
+      RequestedMembershipChange wish =
+          new RequestedMembershipChange(
+              move, read.membership(), read.index(), true, cluster.simulation().now());
       cluster.operators().ask(wish, Duration.ofMillis(500)).askOnce();
       storm.look(() -> cluster.leaderSlot() != old, storm::end);
       return storm::end;

@@ -1,9 +1,9 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
-import io.bowline.raft.testkit.checks.SnapshotMark;
+import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedEnvironment;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
@@ -53,9 +53,9 @@ sealed interface SnapshotFault extends Fault {
       // armed for nothing, it is known to be the one that is left behind
       Runnable armed = () -> machine.armed().at(SnapshotStep.RECEIVE, 1, () -> {});
       return switch (absence) {
-        case DOWN -> LeftBehind.down(cluster, slot, armed);
-        case ALONE -> LeftBehind.alone(cluster, slot, false, armed);
-        case DEPOSED -> LeftBehind.alone(cluster, slot, true, armed);
+        case DOWN -> LaggingFollowerScenario.down(cluster, slot, armed);
+        case ALONE -> LaggingFollowerScenario.alone(cluster, slot, false, armed);
+        case DEPOSED -> LaggingFollowerScenario.alone(cluster, slot, true, armed);
       };
     }
   }
@@ -81,7 +81,7 @@ sealed interface SnapshotFault extends Fault {
       Runnable armed =
           () -> machine.armed().at(step, changes, () -> machine.armed().arm(1, survival));
       if (step.isOfTransfer()) {
-        return LeftBehind.down(cluster, slot, armed);
+        return LaggingFollowerScenario.down(cluster, slot, armed);
       }
       armed.run();
       return () -> cluster.disarm(slot);
@@ -102,7 +102,7 @@ sealed interface SnapshotFault extends Fault {
       int slot = cluster.slot(node);
       SimulatedNode machine = cluster.node(slot);
       if (step.isOfTransfer()) {
-        return LeftBehind.down(
+        return LaggingFollowerScenario.down(
             cluster,
             slot,
             () -> machine.armed().at(step, changes, () -> fillForAWhile(cluster, slot)));
@@ -143,7 +143,7 @@ sealed interface SnapshotFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       SimulatedNode machine = cluster.node(slot);
-      return LeftBehind.alone(
+      return LaggingFollowerScenario.alone(
           cluster,
           slot,
           false,
@@ -157,7 +157,7 @@ sealed interface SnapshotFault extends Fault {
           slot,
           "cut in a transfer",
           () -> {
-            simulation.marks().hit(SnapshotMark.TRANSFER_CUT);
+            simulation.marks().hit(SnapshotCoverage.TRANSFER_CUT);
             for (int other = 0; other < cluster.size(); other++) {
               cluster.network().breakBetween(slot, other);
               cluster.network().breakBetween(other, slot);
@@ -201,7 +201,7 @@ sealed interface SnapshotFault extends Fault {
       if (isLost) {
         cluster.protocol().budget().lostState(slot);
       }
-      cluster.simulation().marks().hit(SnapshotMark.SNAPSHOT_ROTTEN);
+      cluster.simulation().marks().hit(SnapshotCoverage.SNAPSHOT_ROTTEN);
       return () -> cluster.restart(slot);
     }
 
@@ -232,7 +232,7 @@ sealed interface SnapshotFault extends Fault {
       world.stage(Stage.STATE).eachStands(nanos);
       return () -> {
         boolean stood = world.stage(Stage.STATE).waiting() > 0;
-        cluster.simulation().marks().hitIf(stood, SnapshotMark.STATE_STOOD);
+        cluster.simulation().marks().hitIf(stood, SnapshotCoverage.STATE_STOOD);
         world.stage(Stage.STATE).release();
       };
     }

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedEnvironment;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
@@ -44,7 +44,7 @@ sealed interface TimingStorm extends Fault {
         return () -> {};
       }
       int behind = (leader + 1 + follower % (cluster.size() - 1)) % cluster.size();
-      Storm storm = new Storm(cluster, leader);
+      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, leader);
       storm.cut(behind, true);
       storm.later(
           behindNanos,
@@ -61,7 +61,7 @@ sealed interface TimingStorm extends Fault {
 
     /** Again and again: what waits for the background may be no read. */
     private void breakInReads(
-        Cluster cluster, Storm storm, SimulatedEnvironment world, int[] between) {
+        Cluster cluster, ScenarioFaultInjector storm, SimulatedEnvironment world, int[] between) {
       storm.look(
           () -> world.stage(Stage.BACKGROUND).waiting() > 0,
           () -> {
@@ -106,7 +106,7 @@ sealed interface TimingStorm extends Fault {
       if (leader < 0 || cluster.size() < 3) {
         return () -> {};
       }
-      Storm storm = new Storm(cluster, leader);
+      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, leader);
       SimulatedNetwork network = cluster.network();
       SimulatedNetwork.Observer asked =
           (from, to, message) -> {
@@ -143,7 +143,7 @@ sealed interface TimingStorm extends Fault {
 
     private static final class First implements SimulatedNetwork.Observer {
       private final Cluster cluster;
-      private @org.jspecify.annotations.Nullable Storm storm;
+      private @org.jspecify.annotations.Nullable ScenarioFaultInjector storm;
 
       First(Cluster cluster) {
         this.cluster = cluster;
@@ -152,7 +152,7 @@ sealed interface TimingStorm extends Fault {
       @Override
       public void sent(int from, int to, Message message) {
         if (storm == null && cluster.leaderSlot() == from) {
-          Storm begun = new Storm(cluster, from);
+          ScenarioFaultInjector begun = new ScenarioFaultInjector(cluster, from);
           storm = begun;
           begun.later(0, () -> begun.cutFromAll(true));
           begun.look(() -> cluster.leaderSlot() != from, () -> begun.cutFromAll(false));
@@ -182,7 +182,7 @@ sealed interface TimingStorm extends Fault {
       if (leader < 0 || cluster.size() < 3) {
         return () -> {};
       }
-      Storm storm = new Storm(cluster, leader);
+      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, leader);
       cluster.crash(leader);
       storm.look(
           () -> cluster.leaderSlot() != leader,
@@ -209,7 +209,7 @@ sealed interface TimingStorm extends Fault {
   record OnlyReads(long nanos) implements TimingStorm {
     @Override
     public Runnable strike(Cluster cluster) {
-      Storm storm = new Storm(cluster, 0);
+      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, 0);
       cluster.history().questions().onlyQueries(true);
       storm.later(SOON_NANOS, () -> stand(cluster, storm));
       return () -> {
@@ -218,7 +218,7 @@ sealed interface TimingStorm extends Fault {
       };
     }
 
-    private void stand(Cluster cluster, Storm storm) {
+    private void stand(Cluster cluster, ScenarioFaultInjector storm) {
       int leader = cluster.leaderSlot();
       SimulatedEnvironment world = leader < 0 ? null : cluster.node(leader).environment();
       if (world != null) {
@@ -247,7 +247,7 @@ sealed interface TimingStorm extends Fault {
       if (old < 0 || cluster.size() < 3) {
         return () -> {};
       }
-      Storm storm = new Storm(cluster, old);
+      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, old);
       Repair repair = new Repair(storm, old);
       cluster.network().observe(repair);
       storm.cutFromAll(true);
@@ -262,7 +262,8 @@ sealed interface TimingStorm extends Fault {
     }
 
     /** Behind each refusal one message with entries fails. */
-    private record Repair(Storm storm, int old) implements SimulatedNetwork.Observer {
+    private record Repair(ScenarioFaultInjector storm, int old)
+        implements SimulatedNetwork.Observer {
       @Override
       public void sent(int from, int to, Message message) {
         if (from == old && message instanceof Message.AppendReply reply && !reply.matched()) {
@@ -297,7 +298,7 @@ sealed interface TimingStorm extends Fault {
       if (old < 0 || cluster.size() < 3) {
         return () -> {};
       }
-      Storm storm = new Storm(cluster, old);
+      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, old);
       cluster.stall(old, stallNanos);
       storm.fail(true, false);
       storm.later(WRITES_NANOS, () -> storm.keepWritersAway(true));

@@ -32,10 +32,10 @@ public final class ManyGroupsRun {
   private static final long BALANCED = 200 * SECOND;
 
   private final Simulation simulation;
-  private final World world;
-  private final Callers callers;
-  private final Operator operator;
-  private final Troubles troubles;
+  private final MultiGroupCluster world;
+  private final BurstWorkload callers;
+  private final GroupOperator operator;
+  private final MultiGroupFaultInjector troubles;
 
   /**
    * The run of that seed.
@@ -44,10 +44,10 @@ public final class ManyGroupsRun {
    */
   public ManyGroupsRun(long seed, @Nullable Appendable text) {
     this.simulation = new Simulation(seed, text);
-    this.world = new World(simulation);
-    this.callers = new Callers(world);
-    this.operator = new Operator(world);
-    this.troubles = new Troubles(world, operator);
+    this.world = new MultiGroupCluster(simulation);
+    this.callers = new BurstWorkload(world);
+    this.operator = new GroupOperator(world);
+    this.troubles = new MultiGroupFaultInjector(world, operator);
   }
 
   /** Whether a campaign has this world beside the other one for that seed: one in 32. */
@@ -63,13 +63,13 @@ public final class ManyGroupsRun {
    * @throws SimulationFailure if a check has seen what must not be
    */
   public long run(Marks marks) {
-    world.hosts.forEach(Host::start);
+    world.hosts.forEach(SimulatedHost::start);
     callers.begin();
     troubles.begin();
     simulation.runUntil(SECOND / 2);
     simulation
         .marks()
-        .hitIf(elections() >= world.groups.size(), GroupMark.LEADERS_BEFORE_A_TIMEOUT);
+        .hitIf(elections() >= world.groups.size(), MultiGroupCoverage.LEADERS_BEFORE_A_TIMEOUT);
     simulation.runUntil(SECOND * simulation.random("length").nextInt(10, 40));
     troubles.heal();
     simulation.run(Duration.ofSeconds(8)); // pauses end, and those that are down start
@@ -80,19 +80,21 @@ public final class ManyGroupsRun {
     simulation.runUntil(Math.max(simulation.now(), troubles.copiesUntil));
     settle();
     failAtRest(simulation.random("last trouble"));
-    simulation.marks().hit(GroupMark.MANY_GROUPS_RAN);
+    simulation.marks().hit(MultiGroupCoverage.MANY_GROUPS_RAN);
     simulation
         .marks()
         .hitIf(
-            world.hosts.stream().anyMatch(Host::hasFreedASegment), GroupMark.SHARED_SEGMENT_FREED);
+            world.hosts.stream().anyMatch(SimulatedHost::hasFreedASegment),
+            MultiGroupCoverage.SHARED_SEGMENT_FREED);
     Set<String> seen = simulation.marks().seen().keySet();
-    Stream.of(GroupMark.values()).forEach(mark -> marks.hitIf(seen.contains(mark.text()), mark));
+    Stream.of(MultiGroupCoverage.values())
+        .forEach(mark -> marks.hitIf(seen.contains(mark.text()), mark));
     return simulation.trace().hash();
   }
 
   /** Each takes one more write, and all replicas have all that was ever applied. */
   private void serveAll() {
-    for (Group group : world.groups.values()) {
+    for (ReferenceGroup group : world.groups.values()) {
       long before = group.applied();
       await(
           "GROUPS_SERVE",
@@ -110,10 +112,10 @@ public final class ManyGroupsRun {
     await("GROUPS_CATCH_UP", 2 * FAIL_OVER, () -> any(this::lagging));
   }
 
-  private @Nullable String lagging(Group group) {
+  private @Nullable String lagging(ReferenceGroup group) {
     for (int slot : group.slots) {
-      Host.Running running = world.hosts.get(slot).running();
-      Replica replica = running == null ? null : running.replicas.get(group.id);
+      SimulatedHost.Running running = world.hosts.get(slot).running();
+      HashingStateMachine replica = running == null ? null : running.replicas.get(group.id);
       if (!world.hosts.get(slot).staysDown
           && (replica == null || replica.count() < group.applied())) {
         return Names.id(slot) + " has not all " + group.applied() + " commands of " + group.id;
@@ -128,7 +130,7 @@ public final class ManyGroupsRun {
         "BALANCER_ENDS",
         BALANCED,
         () -> {
-          Group uneven = world.moves.uneven();
+          ReferenceGroup uneven = world.moves.uneven();
           return uneven == null
               ? any(
                   group ->
@@ -143,12 +145,12 @@ public final class ManyGroupsRun {
     simulation.runUntil(simulation.now() + QUIET);
     require(
         world.spokeAt == spoke, "GROUPS_REST", "a rest has ended although nothing has happened");
-    for (Host host : world.hosts) {
-      Host.Running running = host.running();
+    for (SimulatedHost host : world.hosts) {
+      SimulatedHost.Running running = host.running();
       if (running != null && running.directory != null) {
         HostDirectory directory = running.directory;
         require(
-            directory.logBytes() <= 2 * directory.liveBytes() + 3 * Host.SEGMENT_BYTES,
+            directory.logBytes() <= 2 * directory.liveBytes() + 3 * SimulatedHost.SEGMENT_BYTES,
             "SHARED_LOG_BOUNDED",
             Names.id(host.slot)
                 + " has "
@@ -162,8 +164,8 @@ public final class ManyGroupsRun {
 
   /** One for each other host, and the balancer's; those of calls and snapshots run out. */
   private @Nullable String timers() {
-    for (Host host : world.hosts) {
-      Host.Running running = host.running();
+    for (SimulatedHost host : world.hosts) {
+      SimulatedHost.Running running = host.running();
       if (running != null && running.environment.timers() > world.hosts.size()) {
         return Names.id(host.slot) + " has " + running.environment.timers() + " timers";
       }
@@ -173,8 +175,9 @@ public final class ManyGroupsRun {
 
   /** Nobody calls: only the roll call can tell the groups. */
   private void failAtRest(Prng random) {
-    Host host = world.hosts.get(random.nextInt(world.hosts.size()));
-    Group group = List.copyOf(world.groups.values()).get(random.nextInt(world.groups.size()));
+    SimulatedHost host = world.hosts.get(random.nextInt(world.hosts.size()));
+    ReferenceGroup group =
+        List.copyOf(world.groups.values()).get(random.nextInt(world.groups.size()));
     int leader = world.leaders(group).get(0);
     switch (random.nextInt(4)) {
       case 0 -> end(group, List.of(leader), 1);
@@ -185,7 +188,7 @@ public final class ManyGroupsRun {
   }
 
   /** Those members end without a word on hosts that live; then so many of the others must lead. */
-  private void end(Group group, List<Integer> slots, int leaders) {
+  private void end(ReferenceGroup group, List<Integer> slots, int leaders) {
     slots.forEach(
         slot ->
             simulation.run(
@@ -204,10 +207,10 @@ public final class ManyGroupsRun {
   }
 
   /** Its connections stay, and carry nothing. */
-  private void cutOff(Host host) {
+  private void cutOff(SimulatedHost host) {
     world.moves.wholeSince = Long.MAX_VALUE;
     world.network.failsAgain(NetworkSettings.calm());
-    for (Host other : world.hosts) {
+    for (SimulatedHost other : world.hosts) {
       if (other.slot != host.slot) {
         world.network.delay(host.slot, other.slot, true);
         world.network.delay(other.slot, host.slot, true);
@@ -230,7 +233,7 @@ public final class ManyGroupsRun {
     serveAll();
   }
 
-  private void kill(Host host) {
+  private void kill(SimulatedHost host) {
     host.staysDown = true;
     host.powerCut(0);
     await(
@@ -239,7 +242,7 @@ public final class ManyGroupsRun {
         () -> any(group -> world.leaders(group).isEmpty() ? group.id + " has no leader" : null));
     serveAll();
     settle();
-    simulation.marks().hit(GroupMark.REST_WITHOUT_A_MEMBER);
+    simulation.marks().hit(MultiGroupCoverage.REST_WITHOUT_A_MEMBER);
     world.moves.wholeSince = Long.MAX_VALUE;
     host.staysDown = false;
     startBesideLeaders(host);
@@ -250,7 +253,7 @@ public final class ManyGroupsRun {
    * protocol 39: it asks for votes where the lot falls on it, and only the balancer changes a
    * leader.
    */
-  private void startBesideLeaders(Host host) {
+  private void startBesideLeaders(SimulatedHost host) {
     long elections = elections();
     int moves = world.moves.count();
     host.start();
@@ -262,10 +265,10 @@ public final class ManyGroupsRun {
   }
 
   private long elections() {
-    return world.groups.values().stream().mapToLong(Group::elections).sum();
+    return world.groups.values().stream().mapToLong(ReferenceGroup::elections).sum();
   }
 
-  private @Nullable String any(Function<Group, @Nullable String> problem) {
+  private @Nullable String any(Function<ReferenceGroup, @Nullable String> problem) {
     return world.groups.values().stream()
         .map(problem)
         .filter(Objects::nonNull)

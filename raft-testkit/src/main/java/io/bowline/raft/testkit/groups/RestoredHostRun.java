@@ -13,7 +13,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.runtime.SimulatorDoor;
+import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.testkit.cluster.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.DiskTiming;
@@ -204,7 +204,7 @@ public final class RestoredHostRun {
     }
   }
 
-  /** A disk and its process. Unlike a {@link Host}, it opens groups only when told to. */
+  /** A disk and its process. Unlike a {@link SimulatedHost}, it opens groups only when told to. */
   private final class Machine {
     final int slot;
     final SimulatedDisk disk;
@@ -234,11 +234,12 @@ public final class RestoredHostRun {
               .cluster(Names.CLUSTER)
               .node(Names.id(slot))
               .transport(network.transport(life, Names.address(slot)));
-      SimulatorDoor.enter(
+      EnvironmentInjector.enter(
           builder,
           new SimulatedEnvironment(
               simulation, life, new SimulatedClock(0, 0), files, ownRandom, 0, 0));
-      StorageOptions options = StorageOptions.defaults().withSegmentBytes(Host.SEGMENT_BYTES);
+      StorageOptions options =
+          StorageOptions.defaults().withSegmentBytes(SimulatedHost.SEGMENT_BYTES);
       call(
           () -> {
             RaftHost host = builder.open();

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.groups;
 
-import io.bowline.raft.host.HostWord;
+import io.bowline.raft.multigroup.HostMessage;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -28,9 +28,10 @@ final class StalledRequests {
     requestIds.clear();
   }
 
-  boolean drops(HostWord message) {
-    HostWord content = message instanceof HostWord.Guarded guarded ? guarded.request() : message;
-    if (!(content instanceof HostWord.Request request)) {
+  boolean drops(HostMessage message) {
+    HostMessage content =
+        message instanceof HostMessage.Guarded guarded ? guarded.request() : message;
+    if (!(content instanceof HostMessage.Request request)) {
       return false;
     }
     if (capturing) {

@@ -19,11 +19,11 @@ final class SeedInvocation
         TestExecutionExceptionHandler,
         AfterTestExecutionCallback {
   private final RunPlan plan;
-  private final Failure failure;
+  private final FailureReport failure;
   private final AtomicBoolean failed;
   private final SimCluster cluster;
 
-  SeedInvocation(RunPlan plan, Failure failure, AtomicBoolean failed) {
+  SeedInvocation(RunPlan plan, FailureReport failure, AtomicBoolean failed) {
     this.plan = plan;
     this.failure = failure;
     this.failed = failed;
@@ -54,7 +54,7 @@ final class SeedInvocation
   @Override
   public void handleTestExecutionException(ExtensionContext context, Throwable thrown)
       throws Throwable {
-    boolean told = thrown instanceof Failure.Told;
+    boolean told = thrown instanceof FailureReport.Told;
     throw !told && thrown instanceof AssertionError
         ? failure.ofMethod(plan.seed(), thrown)
         : thrown;

@@ -16,11 +16,11 @@ import java.util.List;
  */
 public final class SimCluster {
   private final RunPlan plan;
-  private final Failure failure;
+  private final FailureReport failure;
   private final List<StateCalls> stateCalls = new ArrayList<>();
   private boolean used;
 
-  SimCluster(RunPlan plan, Failure failure) {
+  SimCluster(RunPlan plan, FailureReport failure) {
     this.plan = plan;
     this.failure = failure;
   }
@@ -49,7 +49,7 @@ public final class SimCluster {
     try {
       report = new SimulatedRun(changed, RunObserver.NONE, application).run();
     } catch (RuntimeException | AssertionError thrown) {
-      throw failure.of(changed, application, Failure.UNCAUGHT, 0, thrown);
+      throw failure.of(changed, application, FailureReport.UNCAUGHT, 0, thrown);
     }
     stateCalls.add(report.stateCalls());
     SimulationFailure seen = report.failure();

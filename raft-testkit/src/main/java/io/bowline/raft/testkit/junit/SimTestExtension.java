@@ -39,7 +39,8 @@ final class SimTestExtension implements TestTemplateInvocationContextProvider {
     SimTest test = AnnotationSupport.findAnnotation(method, SimTest.class).orElseThrow();
     RunPlan plan = plan(test);
     AtomicBoolean failed = new AtomicBoolean();
-    Failure failure = new Failure(context.getRequiredTestClass(), method, test.shrinking());
+    FailureReport failure =
+        new FailureReport(context.getRequiredTestClass(), method, test.shrinking());
     return seeds(test)
         .takeWhile(seed -> !failed.get())
         .mapToObj(seed -> new SeedInvocation(plan.withSeed(seed), failure, failed));

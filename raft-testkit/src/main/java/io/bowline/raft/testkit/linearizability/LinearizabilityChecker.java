@@ -52,13 +52,14 @@ public final class LinearizabilityChecker<S, I, O> {
         steps += operations.stream().filter(operation -> operation.hint() != 0).count();
         continue;
       }
-      KeySearch<S, I, O> search = new KeySearch<>(informed, operations, budget);
-      KeySearch.Result result = search.run();
+      LinearizationSearch<S, I, O> search = new LinearizationSearch<>(informed, operations, budget);
+      LinearizationSearch.Result result = search.run();
       steps += search.steps();
-      if (result == KeySearch.Result.GAVE_UP) {
+      if (result == LinearizationSearch.Result.GAVE_UP) {
         return new Verdict.GaveUp<>(steps, entry.getKey(), operations.size());
-      } else if (result == KeySearch.Result.NONE) {
-        return new Contradiction<>(informed, budget, operations).verdict(entry.getKey(), steps);
+      } else if (result == LinearizationSearch.Result.NONE) {
+        return new CounterexampleMinimizer<>(informed, budget, operations)
+            .verdict(entry.getKey(), steps);
       }
     }
     return new Verdict.Linearizable<>(steps);

@@ -25,15 +25,15 @@ public final class NetworkCounts {
   }
 
   public void countMarks(Marks marks) {
-    marks.hitIf(breaks > 0, NetworkMark.CONNECTION_BROKE);
-    marks.hitIf(refusals > 0, NetworkMark.HELLO_REFUSED);
-    marks.hitIf(corrupted > 0, NetworkMark.FRAME_CORRUPT);
-    marks.hitIf(lost > 0, NetworkMark.MESSAGE_LOST);
-    marks.hitIf(duplicated > 0, NetworkMark.MESSAGE_DUPLICATED);
-    marks.hitIf(stale > 0, NetworkMark.MESSAGE_STALE);
-    marks.hitIf(parked > 0, NetworkMark.MESSAGE_HELD);
-    marks.hitIf(silenced > 0, NetworkMark.MESSAGE_HALF_OPEN);
-    marks.hitIf(full > 0, NetworkMark.LIMIT_QUEUE_BYTES);
-    marks.hitIf(failed > 0, NetworkMark.SEND_FAILED);
+    marks.hitIf(breaks > 0, NetworkCoverage.CONNECTION_BROKE);
+    marks.hitIf(refusals > 0, NetworkCoverage.HELLO_REFUSED);
+    marks.hitIf(corrupted > 0, NetworkCoverage.FRAME_CORRUPT);
+    marks.hitIf(lost > 0, NetworkCoverage.MESSAGE_LOST);
+    marks.hitIf(duplicated > 0, NetworkCoverage.MESSAGE_DUPLICATED);
+    marks.hitIf(stale > 0, NetworkCoverage.MESSAGE_STALE);
+    marks.hitIf(parked > 0, NetworkCoverage.MESSAGE_HELD);
+    marks.hitIf(silenced > 0, NetworkCoverage.MESSAGE_HALF_OPEN);
+    marks.hitIf(full > 0, NetworkCoverage.LIMIT_QUEUE_BYTES);
+    marks.hitIf(failed > 0, NetworkCoverage.SEND_FAILED);
   }
 }

@@ -13,7 +13,7 @@ final class RecordCodec<T> {
       new ClassValue<>() {
         @Override
         protected Form computeValue(Class<?> type) {
-          return new Forms().of(type);
+          return new ReflectiveCodecs().of(type);
         }
       };
 

@@ -17,12 +17,12 @@ final class SimulatedClientTransport implements ClientTransport {
   private final SimulatedNetwork network;
   private final Life life;
   private final List<Stream> streams = new ArrayList<>();
-  private final LeftSessions sessions;
+  private final ExpiredSessionChecks sessions;
 
   SimulatedClientTransport(SimulatedNetwork network, Life life) {
     this.network = network;
     this.life = life;
-    this.sessions = new LeftSessions(network.simulation(), life.slot());
+    this.sessions = new ExpiredSessionChecks(network.simulation(), life.slot());
   }
 
   @Override
@@ -47,11 +47,11 @@ final class SimulatedClientTransport implements ClientTransport {
     private final String address;
     private final Listener listener;
     private final Greetings greetings = new Greetings();
-    private final RepeatedCalls repeated;
-    private final LeftSessions sessions;
+    private final RetriedCommandTracker repeated;
+    private final ExpiredSessionChecks sessions;
     private @Nullable SimulatedTransport node;
-    private @Nullable Pipe out;
-    private @Nullable Pipe back;
+    private @Nullable OneWayPipe out;
+    private @Nullable OneWayPipe back;
     private boolean open;
     private boolean closed;
 
@@ -60,11 +60,11 @@ final class SimulatedClientTransport implements ClientTransport {
         Life client,
         String address,
         Listener listener,
-        LeftSessions sessions) {
+        ExpiredSessionChecks sessions) {
       this.sessions = sessions;
       this.network = network;
       this.simulation = network.simulation();
-      this.repeated = new RepeatedCalls(simulation.marks());
+      this.repeated = new RetriedCommandTracker(simulation.marks());
       this.client = client;
       this.address = address;
       this.listener = listener;
@@ -116,8 +116,8 @@ final class SimulatedClientTransport implements ClientTransport {
         end(address + " refused the connection");
       } else {
         node = reached;
-        out = new Pipe(network, client.slot(), slot);
-        back = new Pipe(network, slot, client.slot());
+        out = new OneWayPipe(network, client.slot(), slot);
+        back = new OneWayPipe(network, slot, client.slot());
         open = true;
         network.made(this);
         listener.opened();
@@ -127,7 +127,7 @@ final class SimulatedClientTransport implements ClientTransport {
     @Override
     public boolean send(List<ClientRequest> batch) {
       SimulatedTransport to = node;
-      Pipe pipe = out;
+      OneWayPipe pipe = out;
       if (!open || to == null || pipe == null || client.isDead()) {
         return false;
       }
@@ -138,7 +138,7 @@ final class SimulatedClientTransport implements ClientTransport {
         return false;
       }
       pipe.sendInOrder(
-          new Pipe.Parcel(Event.Kind.CLIENT, to.life(), bytes) {
+          new OneWayPipe.Parcel(Event.Kind.CLIENT, to.life(), bytes) {
             @Override
             void arrive() {
               asked(to, network.requests.decode(bytes()).batch());
@@ -180,20 +180,20 @@ final class SimulatedClientTransport implements ClientTransport {
     @Override
     public void reply(List<ClientReply> replies) {
       SimulatedTransport from = node;
-      Pipe pipe = back;
+      OneWayPipe pipe = back;
       if (!open || from == null || pipe == null || from.life().isDead()) {
         return;
       }
       for (ClientReply reply : replies) {
         if (reply instanceof ClientReply.Refused refused) {
-          LimitMark.refused(simulation.marks(), refused.refusal());
+          LimitCoverage.refused(simulation.marks(), refused.refusal());
         }
         repeated.answered(reply);
       }
       network.observers().answered(client.slot(), replies);
       byte[] bytes = network.replies.encode(new SimulatedNetwork.Answered(replies));
       pipe.sendInOrder(
-          new Pipe.Parcel(Event.Kind.CLIENT, client, bytes) {
+          new OneWayPipe.Parcel(Event.Kind.CLIENT, client, bytes) {
             @Override
             void arrive() {
               if (open) {
@@ -217,7 +217,7 @@ final class SimulatedClientTransport implements ClientTransport {
 
     void pathChanged(int from, int to) {
       SimulatedTransport other = node;
-      Pipe changed = null;
+      OneWayPipe changed = null;
       if (other != null && from == client.slot() && to == other.slot()) {
         changed = out;
       } else if (other != null && to == client.slot() && from == other.slot()) {

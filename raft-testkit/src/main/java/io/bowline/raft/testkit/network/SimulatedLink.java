@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One end of a connection, as far as one group is concerned. */
 final class SimulatedLink implements GroupLink {
-  private final Connection connection;
+  private final SimulatedConnection connection;
   private final GroupId group;
   private final boolean dialled;
   private @Nullable Incarnation own;
@@ -18,13 +18,13 @@ final class SimulatedLink implements GroupLink {
   private boolean hasAdmitted;
   private boolean opened;
 
-  SimulatedLink(Connection connection, GroupId group, boolean dialled) {
+  SimulatedLink(SimulatedConnection connection, GroupId group, boolean dialled) {
     this.connection = connection;
     this.group = group;
     this.dialled = dialled;
   }
 
-  Connection connection() {
+  SimulatedConnection connection() {
     return connection;
   }
 

@@ -59,16 +59,16 @@ public final class SimulatedNetwork {
   private final int[] refusing;
   private final int[] holding;
   private final boolean[][] delaying;
-  private final List<Pipe.Arrival> parked = new ArrayList<>();
-  private final NetworkRates rates;
+  private final List<OneWayPipe.Arrival> parked = new ArrayList<>();
+  private final NetworkFaultRates rates;
   private final Prng mishaps;
   private final Map<String, Integer> slots = new LinkedHashMap<>();
   private final @Nullable SimulatedTransport[] endpoints;
-  private final List<Connection> connections = new ArrayList<>();
+  private final List<SimulatedConnection> connections = new ArrayList<>();
   private final List<SimulatedClientTransport.Stream> streams = new ArrayList<>();
-  private final Observers observers = new Observers();
+  private final MessageObservers observers = new MessageObservers();
   private final NetworkCounts counts = new NetworkCounts();
-  private final AbsurdNumbers absurd;
+  private final InvalidNumberInjector absurd;
   private NetworkSettings settings;
   private long messages;
   private boolean healed;
@@ -83,8 +83,8 @@ public final class SimulatedNetwork {
     this.simulation = simulation;
     this.settings = settings;
     this.random = simulation.random("network");
-    this.rates = new NetworkRates(machines);
-    this.absurd = new AbsurdNumbers(machines);
+    this.rates = new NetworkFaultRates(machines);
+    this.absurd = new InvalidNumberInjector(machines);
     this.blocked = new int[machines][machines];
     this.slowness = new int[machines][machines];
     this.silent = new int[machines][machines];
@@ -126,7 +126,7 @@ public final class SimulatedNetwork {
     return settings;
   }
 
-  public NetworkRates rates() {
+  public NetworkFaultRates rates() {
     return rates;
   }
 
@@ -174,7 +174,7 @@ public final class SimulatedNetwork {
   }
 
   private void pathChanged(int from, int to) {
-    for (Connection connection : List.copyOf(connections)) {
+    for (SimulatedConnection connection : List.copyOf(connections)) {
       connection.pathChanged(from, to);
     }
     for (SimulatedClientTransport.Stream stream : List.copyOf(streams)) {
@@ -212,7 +212,7 @@ public final class SimulatedNetwork {
 
   /** Their connections break, whoever has dialled; both dial again. */
   public void breakBetween(int from, int to) {
-    for (Connection connection : List.copyOf(connections)) {
+    for (SimulatedConnection connection : List.copyOf(connections)) {
       if (connection.isBetween(from, to)) {
         connection.breakNow();
       }
@@ -243,12 +243,12 @@ public final class SimulatedNetwork {
     releaseParked();
   }
 
-  private boolean isHeld(Pipe.Arrival arrival) {
+  private boolean isHeld(OneWayPipe.Arrival arrival) {
     return holding[arrival.from()] > 0 || delaying[arrival.from()][arrival.to()];
   }
 
   private void releaseParked() {
-    for (Pipe.Arrival arrival : List.copyOf(parked)) {
+    for (OneWayPipe.Arrival arrival : List.copyOf(parked)) {
       if (!isHeld(arrival)) {
         parked.remove(arrival);
         simulation.at(simulation.now(), arrival);
@@ -257,7 +257,7 @@ public final class SimulatedNetwork {
   }
 
   /** Takes what must not arrive yet; false if it may. */
-  boolean parks(Pipe.Arrival arrival) {
+  boolean parks(OneWayPipe.Arrival arrival) {
     if (!isHeld(arrival)) {
       return false;
     }
@@ -267,7 +267,7 @@ public final class SimulatedNetwork {
   }
 
   /** What machines say that cannot be. */
-  public AbsurdNumbers absurd() {
+  public InvalidNumberInjector absurd() {
     return absurd;
   }
 
@@ -343,16 +343,16 @@ public final class SimulatedNetwork {
   }
 
   /** Who looks on. */
-  public Observers observers() {
+  public MessageObservers observers() {
     return observers;
   }
 
-  void made(Connection connection) {
+  void made(SimulatedConnection connection) {
     counts.connections++;
     connections.add(connection);
   }
 
-  void broken(Connection connection) {
+  void broken(SimulatedConnection connection) {
     counts.breaks++;
     connections.remove(connection);
   }
@@ -367,7 +367,7 @@ public final class SimulatedNetwork {
 
   /** The process died: its machine answers what comes with a reset, in most cases soon. */
   public void crashed(Life life) {
-    for (Connection connection : List.copyOf(connections)) {
+    for (SimulatedConnection connection : List.copyOf(connections)) {
       if (connection.isOf(life)) {
         connection.breakAfter(random.nextInt(10) == 0 ? seconds(5) : seconds(0.02));
       }
@@ -381,7 +381,7 @@ public final class SimulatedNetwork {
 
   /** Machines that run again answer for processes that are gone: connections to those break now. */
   public void resetToTheDead() {
-    for (Connection connection : List.copyOf(connections)) {
+    for (SimulatedConnection connection : List.copyOf(connections)) {
       if (connection.dialer().life().isDead() || connection.acceptor().life().isDead()) {
         connection.breakNow();
       }

@@ -34,8 +34,8 @@ final class SimulatedTransport implements Transport {
   private final String address;
   private final Set<GroupId> groups = new LinkedHashSet<>();
   private final AddressBook peers = new AddressBook();
-  private final Map<NodeId, Dialler> links = new LinkedHashMap<>();
-  private final List<Connection> accepted = new ArrayList<>();
+  private final Map<NodeId, PeerDialer> links = new LinkedHashMap<>();
+  private final List<SimulatedConnection> accepted = new ArrayList<>();
   private final Map<Route, SimulatedLink> routes = new LinkedHashMap<>();
   private @Nullable LocalNode local;
   private @Nullable TransportHandler handler;
@@ -95,10 +95,10 @@ final class SimulatedTransport implements Transport {
   @Override
   public void openGroup(GroupId group) {
     groups.add(group);
-    for (Dialler link : List.copyOf(links.values())) {
+    for (PeerDialer link : List.copyOf(links.values())) {
       link.open(group);
     }
-    for (Connection connection : List.copyOf(accepted)) {
+    for (SimulatedConnection connection : List.copyOf(accepted)) {
       connection.served(group);
     }
   }
@@ -107,10 +107,10 @@ final class SimulatedTransport implements Transport {
   public void closeGroup(GroupId group) {
     groups.remove(group);
     peers.remove(group);
-    for (Dialler link : List.copyOf(links.values())) {
+    for (PeerDialer link : List.copyOf(links.values())) {
       link.forget(group);
     }
-    for (Connection connection : List.copyOf(accepted)) {
+    for (SimulatedConnection connection : List.copyOf(accepted)) {
       connection.forget(this, group);
     }
   }
@@ -122,13 +122,13 @@ final class SimulatedTransport implements Transport {
     before.stream().filter(peer -> !addresses.containsKey(peer)).forEach(peer -> drop(group, peer));
     for (Map.Entry<NodeId, List<String>> peer : addresses.entrySet()) {
       if (!peer.getKey().equals(local().node()) && !before.contains(peer.getKey())) {
-        links.computeIfAbsent(peer.getKey(), id -> new Dialler(this, network, id)).open(group);
+        links.computeIfAbsent(peer.getKey(), id -> new PeerDialer(this, network, id)).open(group);
       }
     }
   }
 
   private void drop(GroupId group, NodeId peer) {
-    Dialler link = links.get(peer);
+    PeerDialer link = links.get(peer);
     if (link != null && peers.of(peer).isEmpty()) {
       links.remove(peer);
       link.hangUp();
@@ -200,7 +200,7 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public boolean sendHostMessage(NodeId to, Payload word) {
-    Dialler link = links.get(to);
+    PeerDialer link = links.get(to);
     return !isGone() && link != null && link.tell(word);
   }
 
@@ -258,10 +258,11 @@ final class SimulatedTransport implements Transport {
     tell(() -> handler().closed(link));
   }
 
-  void received(Connection connection, Life sender, GroupId group, Peer from, Message said) {
+  void received(
+      SimulatedConnection connection, Life sender, GroupId group, Peer from, Message said) {
     Simulation simulation = network.simulation();
     Message absurd = network.absurd().instead(sender, group, said);
-    simulation.marks().hitIf(absurd != null, NetworkMark.ABSURD_NUMBER);
+    simulation.marks().hitIf(absurd != null, NetworkCoverage.ABSURD_NUMBER);
     Message message = absurd == null ? said : absurd;
     network.observers().received(group, sender, slot(), said, absurd != null);
     String problem = message.problem();
@@ -276,13 +277,13 @@ final class SimulatedTransport implements Transport {
   }
 
   /** What was amiss may be cured by then. */
-  void openLater(Connection connection, GroupId group) {
+  void openLater(SimulatedConnection connection, GroupId group) {
     long later = REDIAL_NANOS + network.random().nextLong(4 * REDIAL_NANOS);
     Simulation simulation = network.simulation();
-    simulation.at(simulation.now() + later, new AskedAgain(life, connection, group));
+    simulation.at(simulation.now() + later, new HandshakeRetry(life, connection, group));
   }
 
-  void accept(Connection connection) {
+  void accept(SimulatedConnection connection) {
     accepted.add(connection);
   }
 
@@ -305,9 +306,9 @@ final class SimulatedTransport implements Transport {
     }
   }
 
-  void lost(Connection connection) {
+  void lost(SimulatedConnection connection) {
     accepted.remove(connection);
-    for (Dialler link : links.values()) {
+    for (PeerDialer link : links.values()) {
       if (!isGone()) {
         link.lost(connection);
       }

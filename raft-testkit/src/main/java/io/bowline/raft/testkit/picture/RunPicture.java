@@ -37,8 +37,8 @@ public final class RunPicture implements RunObserver {
   private final Map<Long, Arrow> open = new LinkedHashMap<>();
   private final ArrayDeque<Arrow> arrows = new ArrayDeque<>();
   private final Map<String, Integer> types = new LinkedHashMap<>();
-  private final Json faults = new Json();
-  private final Json calls = new Json();
+  private final JsonArrayBuilder faults = new JsonArrayBuilder();
+  private final JsonArrayBuilder calls = new JsonArrayBuilder();
   private final ArrayDeque<String> lines = new ArrayDeque<>();
   private long dropped;
   private long begin;
@@ -67,12 +67,12 @@ public final class RunPicture implements RunObserver {
 
   /** The states of one node, by rows that begin with their time. */
   private static final class Lane {
-    final Rows roles = new Rows();
-    final Rows logs = new Rows();
-    final Rows commits = new Rows();
-    final Rows applied = new Rows();
-    final Rows forces = new Rows();
-    final Rows lives = new Rows();
+    final TimelineRows roles = new TimelineRows();
+    final TimelineRows logs = new TimelineRows();
+    final TimelineRows commits = new TimelineRows();
+    final TimelineRows applied = new TimelineRows();
+    final TimelineRows forces = new TimelineRows();
+    final TimelineRows lives = new TimelineRows();
   }
 
   /**
@@ -141,7 +141,7 @@ public final class RunPicture implements RunObserver {
   public void role(long atNanos, int slot, String role, long term) {
     Lane lane = lane(atNanos, slot);
     if (lane != null) {
-      lane.roles.add(atNanos, Json.text(role), term);
+      lane.roles.add(atNanos, JsonArrayBuilder.text(role), term);
     }
   }
 
@@ -173,7 +173,7 @@ public final class RunPicture implements RunObserver {
   public void forced(long fromNanos, long toNanos, int slot, boolean failed) {
     Lane lane = lane(toNanos, slot);
     if (lane != null) {
-      lane.forces.add(fromNanos, Json.micros(toNanos), failed);
+      lane.forces.add(fromNanos, JsonArrayBuilder.micros(toNanos), failed);
     }
   }
 
@@ -181,21 +181,28 @@ public final class RunPicture implements RunObserver {
   public void life(long atNanos, int slot, String what) {
     Lane lane = lane(atNanos, slot);
     if (lane != null) {
-      lane.lives.add(atNanos, Json.text(what));
+      lane.lives.add(atNanos, JsonArrayBuilder.text(what));
     }
   }
 
   @Override
   public void fault(long atNanos, long untilNanos, String text) {
     seen(atNanos);
-    faults.row(Json.micros(atNanos), Json.micros(untilNanos), Json.text(text));
+    faults.row(
+        JsonArrayBuilder.micros(atNanos),
+        JsonArrayBuilder.micros(untilNanos),
+        JsonArrayBuilder.text(text));
   }
 
   @Override
   public void call(long fromNanos, long toNanos, int client, String text, String outcome) {
     seen(toNanos);
     calls.row(
-        Json.micros(fromNanos), Json.micros(toNanos), client, Json.text(text), Json.text(outcome));
+        JsonArrayBuilder.micros(fromNanos),
+        JsonArrayBuilder.micros(toNanos),
+        client,
+        JsonArrayBuilder.text(text),
+        JsonArrayBuilder.text(outcome));
   }
 
   @Override
@@ -262,34 +269,36 @@ public final class RunPicture implements RunObserver {
   }
 
   private String data() {
-    Json names = new Json();
+    JsonArrayBuilder names = new JsonArrayBuilder();
     for (int i = 1; i <= nodes; i++) {
-      names.value(Json.text("n" + i));
+      names.value(JsonArrayBuilder.text("n" + i));
     }
-    Json kinds = new Json();
-    types.keySet().forEach(type -> kinds.value(Json.text(type)));
-    Json messages = new Json();
+    JsonArrayBuilder kinds = new JsonArrayBuilder();
+    types.keySet().forEach(type -> kinds.value(JsonArrayBuilder.text(type)));
+    JsonArrayBuilder messages = new JsonArrayBuilder();
     for (Arrow arrow : arrows) {
       String lost = arrow.lost;
       messages.row(
-          Json.micros(arrow.sent),
+          JsonArrayBuilder.micros(arrow.sent),
           arrow.from,
           arrow.to,
           arrow.type,
-          arrow.end < 0 ? "null" : Json.micros(arrow.end), // on its way when the run ended
-          lost == null ? "0" : Json.text(lost),
-          Json.text(arrow.text));
+          arrow.end < 0
+              ? "null"
+              : JsonArrayBuilder.micros(arrow.end), // on its way when the run ended
+          lost == null ? "0" : JsonArrayBuilder.text(lost),
+          JsonArrayBuilder.text(arrow.text));
     }
     return "{\"nodes\":"
         + names
         + (",\"clients\":" + clients)
-        + (",\"begin\":" + Json.micros(dropped == 0 ? 0 : begin))
-        + (",\"end\":" + Json.micros(Math.max(end, begin + 1_000)))
+        + (",\"begin\":" + JsonArrayBuilder.micros(dropped == 0 ? 0 : begin))
+        + (",\"end\":" + JsonArrayBuilder.micros(Math.max(end, begin + 1_000)))
         + (",\"dropped\":" + dropped)
         + (",\"types\":" + kinds)
         + (",\"faults\":" + faults)
         + (",\"calls\":" + calls)
-        + (",\"log\":" + Json.text(String.join("\n", lines)))
+        + (",\"log\":" + JsonArrayBuilder.text(String.join("\n", lines)))
         + (",\"failure\":" + failureText())
         + laneRows()
         + (",\"messages\":" + messages)
@@ -297,12 +306,12 @@ public final class RunPicture implements RunObserver {
   }
 
   private String laneRows() {
-    Json roles = new Json();
-    Json logs = new Json();
-    Json commits = new Json();
-    Json applied = new Json();
-    Json forces = new Json();
-    Json lives = new Json();
+    JsonArrayBuilder roles = new JsonArrayBuilder();
+    JsonArrayBuilder logs = new JsonArrayBuilder();
+    JsonArrayBuilder commits = new JsonArrayBuilder();
+    JsonArrayBuilder applied = new JsonArrayBuilder();
+    JsonArrayBuilder forces = new JsonArrayBuilder();
+    JsonArrayBuilder lives = new JsonArrayBuilder();
     for (Lane lane : lanes) {
       roles.value(lane.roles);
       logs.value(lane.logs);
@@ -325,9 +334,9 @@ public final class RunPicture implements RunObserver {
     return seen == null
         ? "null"
         : "{\"at\":"
-            + Json.micros(end)
-            + (",\"check\":" + Json.text(seen.check()))
-            + (",\"text\":" + Json.text(String.valueOf(seen.getMessage())))
+            + JsonArrayBuilder.micros(end)
+            + (",\"check\":" + JsonArrayBuilder.text(seen.check()))
+            + (",\"text\":" + JsonArrayBuilder.text(String.valueOf(seen.getMessage())))
             + "}";
   }
 }

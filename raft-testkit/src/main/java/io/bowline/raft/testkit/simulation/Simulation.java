@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.simulation;
 
-import io.bowline.raft.logging.GuardedLog;
+import io.bowline.raft.logging.GuardedLogger;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ public final class Simulation {
   private @Nullable SimulationFailure failure;
   private boolean mustBeClean;
   private int atOnce;
-  private final GuardedLog.Diversion log = this::logged;
+  private final GuardedLogger.Diversion log = this::logged;
   private boolean isInside;
 
   /** The run of that seed. */
@@ -198,13 +198,13 @@ public final class Simulation {
       code.run();
       return;
     }
-    GuardedLog.Diversion before = GuardedLog.divert(log);
+    GuardedLogger.Diversion before = GuardedLogger.divert(log);
     isInside = true;
     try {
       code.run();
     } finally {
       isInside = false;
-      GuardedLog.divert(before);
+      GuardedLogger.divert(before);
     }
   }
 

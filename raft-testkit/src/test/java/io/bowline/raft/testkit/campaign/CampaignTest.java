@@ -82,7 +82,7 @@ class CampaignTest {
     CampaignReport report = Campaign.builder().seeds(0x40, 0x40).areas(areas).run();
 
     RunPlan plan = RunPlan.of(0x40).withAreas(areas);
-    assertThat(report.marks().keySet()).containsAll(DemandedMarks.of(plan));
+    assertThat(report.marks().keySet()).containsAll(RequiredCoverage.of(plan));
     assertThat(report.marks()).containsValue(0L); // one run never sees all
   }
 

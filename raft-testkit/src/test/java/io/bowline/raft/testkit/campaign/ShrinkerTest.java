@@ -34,12 +34,12 @@ class ShrinkerTest {
     return new Shrinker(found, p -> replay(p, rule), told::add).shrink();
   }
 
-  private static Replay replay(RunPlan plan, Predicate<RunPlan> rule) {
+  private static ReplayResult replay(RunPlan plan, Predicate<RunPlan> rule) {
     RunPlan full =
         plan.schedule() == null ? plan.withNodes(5).withClients(4).withSchedule(RECORDED) : plan;
     CampaignFailure failure =
         rule.test(full) ? new CampaignFailure(plan, "LIVENESS", 1, "stuck") : null;
-    return new Replay(failure, full.schedule(), full.nodes(), full.clients(), 300);
+    return new ReplayResult(failure, full.schedule(), full.nodes(), full.clients(), 300);
   }
 
   private static List<String> kinds(RunPlan plan) {
@@ -102,11 +102,11 @@ class ShrinkerTest {
     assertThat(kinds(shrunk.failure().plan())).hasSize(6);
   }
 
-  private static Replay withOtherCheckIfSmaller(RunPlan plan, Predicate<RunPlan> rule) {
-    Replay replay = replay(plan, rule);
+  private static ReplayResult withOtherCheckIfSmaller(RunPlan plan, Predicate<RunPlan> rule) {
+    ReplayResult replay = replay(plan, rule);
     CampaignFailure other = new CampaignFailure(plan, "ELECTION_SAFETY", 1, "another");
     @Nullable CampaignFailure failure = replay.failure() == null ? other : replay.failure();
-    return new Replay(
+    return new ReplayResult(
         failure, replay.schedule(), replay.nodes(), replay.clients(), replay.operations());
   }
 

@@ -17,23 +17,23 @@ import org.junit.jupiter.api.Test;
 /** A call ends within what its caller asked for; a machine that stands still has no clock. */
 class CallsInTimeTest {
   private final Simulation simulation = new Simulation(1);
-  private final History<LedgerOp, LedgerAnswer> history =
-      new Service<>(simulation, new Ledger(), Names.GROUP).history();
+  private final CheckedCallHistory<LedgerOp, LedgerAnswer> history =
+      new ServiceRunContext<>(simulation, new Ledger(), Names.GROUP).history();
 
-  private Call<LedgerOp> ask() {
-    Call<LedgerOp> call = history.invoked(4, true, new Prng(2));
+  private RecordedCall<LedgerOp> ask() {
+    RecordedCall<LedgerOp> call = history.invoked(4, true, new Prng(2));
     call.endsWithin(2_000_000_000L);
     return call;
   }
 
-  private void endAfter(Call<LedgerOp> call, Duration time) {
+  private void endAfter(RecordedCall<LedgerOp> call, Duration time) {
     simulation.run(time);
     history.returned(call, new Outcome.Unknown<>("no answer"), null);
   }
 
   @Test
   void aCallThatEndsTooLateIsSeen() {
-    Call<LedgerOp> call = ask();
+    RecordedCall<LedgerOp> call = ask();
 
     assertThatThrownBy(() -> endAfter(call, Duration.ofSeconds(4)))
         .isInstanceOf(SimulationFailure.class)
@@ -43,12 +43,12 @@ class CallsInTimeTest {
 
   @Test
   void aMachineThatStoodStillIsForgivenThatTime() {
-    Call<LedgerOp> call = ask();
+    RecordedCall<LedgerOp> call = ask();
     history.still().frozen(4, 3_000_000_000L);
 
     endAfter(call, Duration.ofSeconds(5));
 
-    assertThat(call.state()).isEqualTo(History.State.UNKNOWN);
+    assertThat(call.state()).isEqualTo(CheckedCallHistory.State.UNKNOWN);
   }
 
   @Test

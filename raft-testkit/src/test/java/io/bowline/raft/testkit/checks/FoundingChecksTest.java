@@ -65,7 +65,7 @@ class FoundingChecksTest {
 
   @Test
   void ofThoseThatHaveWrittenOnlySoManyAreLostAsTheGroupCanDoWithout() {
-    Foundings foundings = group.protocol.foundings();
+    BootstrapChecks foundings = group.protocol.foundings();
     group.allWrite(record);
     assertThat(foundings.mayLose(1)).isTrue();
 

@@ -18,6 +18,8 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
+import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.cluster.NodeSettings;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.simulation.Names;
@@ -42,10 +44,10 @@ public final class GhostGroup {
 
   final Simulation simulation;
   final WireChecks wire;
-  final ProtocolChecks protocol;
+  public final ProtocolChecks protocol;
   private final List<Machine> machines = new ArrayList<>();
 
-  GhostGroup(int nodes) {
+  public GhostGroup(int nodes) {
     this(nodes, 1);
   }
 
@@ -56,7 +58,7 @@ public final class GhostGroup {
   private GhostGroup(int nodes, long seed, boolean founds) {
     simulation = new Simulation(seed);
     wire = new WireChecks(simulation, nodes);
-    NodeBounds[] bounds = new NodeBounds[nodes];
+    ConfiguredNodeLimits[] bounds = new ConfiguredNodeLimits[nodes];
     Arrays.fill(bounds, NodeSettings.calm().bounds());
     protocol = new ProtocolChecks(simulation, wire, bounds);
     for (int slot = 0; slot < nodes; slot++) {
@@ -143,7 +145,7 @@ public final class GhostGroup {
 
   /** It asks for votes, and all others' reach it. */
   void elects(int slot, long term) {
-    CountedVotes votes = protocol.elections().votes();
+    VoteTally votes = protocol.elections().votes();
     votes.asks(slot, term);
     for (int voter = 0; voter < machines.size(); voter++) {
       if (voter != slot) {
@@ -213,7 +215,7 @@ public final class GhostGroup {
     void open() {
       try {
         var place =
-            WatchedStorage.provider(
+            ObservedStorage.provider(
                 new SegmentedStorage(disk.mount(), DIRECTORY, OPTIONS, Runnable::run), checks);
         Prng random = simulation.random("storage " + slot + " " + directories + " " + ++starts);
         storage =
@@ -269,7 +271,7 @@ public final class GhostGroup {
     void replaceByAnEmptyDisk() {
       powerCut();
       disk.replaceWith(new SimulatedDisk(new Prng(0), SimulatedDisk.FORCE_AT_ONCE));
-      checks.durable().replaced(new TermRuns(), Ballot.NONE);
+      checks.durable().replaced(new LogTermModel(), Ballot.NONE);
       protocol.replaced(slot);
       directories++;
       open();

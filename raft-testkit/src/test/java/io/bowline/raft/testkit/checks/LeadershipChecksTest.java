@@ -10,6 +10,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
 import io.bowline.raft.testkit.cluster.NodeSettings;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
@@ -30,19 +31,20 @@ class LeadershipChecksTest {
 
   private final GhostGroup group = new GhostGroup(3);
   private final ReadChecks reads;
-  private final HandOverChecks handOvers;
+  private final LeadershipTransferChecks handOvers;
   private boolean isAsked;
 
   LeadershipChecksTest() {
-    NodeBounds[] bounds = new NodeBounds[3];
+    ConfiguredNodeLimits[] bounds = new ConfiguredNodeLimits[3];
     Arrays.fill(bounds, NodeSettings.calm().bounds());
     reads =
         new ReadChecks(
             group.simulation,
             group.protocol,
-            new QuorumContact(group.simulation, group.protocol, bounds),
+            new LeaderStepDownChecks(group.simulation, group.protocol, bounds),
             3);
-    handOvers = new HandOverChecks(group.simulation, group.protocol, bounds, slot -> isAsked);
+    handOvers =
+        new LeadershipTransferChecks(group.simulation, group.protocol, bounds, slot -> isAsked);
     pass(20_000);
   }
 
@@ -214,7 +216,7 @@ class LeadershipChecksTest {
 
   @Test
   void aWatchIsDoneWhereItSays() {
-    AppliedSoFar applied = group.protocol.applied();
+    AppliedIndexTracker applied = group.protocol.applied();
     applied.applied(0, 5);
     assertSeen("WATCH_IS_TRUE", () -> applied.require(0, 5, Reach.MAJORITY, 0));
 

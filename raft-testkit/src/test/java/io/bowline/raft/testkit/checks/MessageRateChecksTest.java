@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.checks;
 import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
 
 import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.cluster.NodeSettings;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -10,12 +11,12 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class MessageRateChecksTest {
-  private static final NodeBounds BOUNDS = NodeSettings.calm().bounds();
+  private static final ConfiguredNodeLimits BOUNDS = NodeSettings.calm().bounds();
   private static final Duration HEARTBEAT = Duration.ofNanos(BOUNDS.heartbeatNanos());
 
   private final Simulation simulation = new Simulation(1);
   private final MessageRateChecks checks =
-      new MessageRateChecks(simulation, new NodeBounds[] {BOUNDS, BOUNDS});
+      new MessageRateChecks(simulation, new ConfiguredNodeLimits[] {BOUNDS, BOUNDS});
 
   private void sendHeartbeat(long round) {
     sendHeartbeat(5, round);
@@ -49,7 +50,7 @@ class MessageRateChecksTest {
     sendHeartbeat(1);
     assertSeen("ANSWERED_ONCE", () -> checks.sent(1, 0, replyTo(1))); // it has not arrived
 
-    MessageRateChecks others = new MessageRateChecks(simulation, new NodeBounds[2]);
+    MessageRateChecks others = new MessageRateChecks(simulation, new ConfiguredNodeLimits[2]);
     others.received(0, 1, false, new Message.Heartbeat(Names.id(0), 5, 1, 1, 0, 0));
     others.sent(1, 0, replyTo(1));
     assertSeen("ANSWERED_ONCE", () -> others.sent(1, 0, replyTo(1)));

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Message;
-import io.bowline.raft.testkit.cluster.Gauges;
+import io.bowline.raft.testkit.cluster.NodeGauges;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.simulation.Life;
@@ -344,15 +344,15 @@ class ProtocolChecksTest {
     group.on(0).appends(change(2));
   }
 
-  private Gauges gauges(int slot, Life life) {
-    return new Gauges(group.protocol, slot, life, new ForeignCode(new Simulation(1)));
+  private NodeGauges gauges(int slot, Life life) {
+    return new NodeGauges(group.protocol, slot, life, new ForeignCode(new Simulation(1)));
   }
 
   @Test
   void sessionsAreTheSameWhereAsMuchIsApplied() {
     committedThreeOnTwo();
-    Gauges first = gauges(0, new Life(0, 1));
-    Gauges second = gauges(1, new Life(1, 1));
+    NodeGauges first = gauges(0, new Life(0, 1));
+    NodeGauges second = gauges(1, new Life(1, 1));
     first.set("bowline.sessions.hash", 77);
     first.set("bowline.apply.index", 3);
     second.set("bowline.sessions.hash", 78);
@@ -366,7 +366,7 @@ class ProtocolChecksTest {
   @Test
   void gaugesAreHeardOfLivingNodesOnly() {
     Life life = new Life(1, 1);
-    Gauges gauges = gauges(1, life);
+    NodeGauges gauges = gauges(1, life);
 
     assertSeen("COMMIT_BY_LEADER", () -> gauges.set("bowline.commit.index", 3));
     assertSeen("APPLIED_IS_DURABLE", () -> gauges.set("bowline.apply.index", 3));

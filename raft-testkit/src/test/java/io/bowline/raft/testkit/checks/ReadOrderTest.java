@@ -22,8 +22,8 @@ class ReadOrderTest {
   private static final LedgerOp ASK = new LedgerOp(0, 0, 0, 0);
 
   private final Simulation simulation = new Simulation(1);
-  private final History<LedgerOp, LedgerAnswer> history =
-      new Service<>(simulation, new Ledger(), Names.GROUP).history();
+  private final CheckedCallHistory<LedgerOp, LedgerAnswer> history =
+      new ServiceRunContext<>(simulation, new Ledger(), Names.GROUP).history();
 
   /** Index 5 was acknowledged a second ago. */
   ReadOrderTest() {

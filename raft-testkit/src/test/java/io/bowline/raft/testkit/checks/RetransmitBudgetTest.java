@@ -6,6 +6,7 @@ import static io.bowline.raft.testkit.checks.GhostGroup.commands;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.cluster.NodeSettings;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -17,12 +18,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class RetransmitBudgetTest {
-  private static final NodeBounds BOUNDS = NodeSettings.calm().bounds();
+  private static final ConfiguredNodeLimits BOUNDS = NodeSettings.calm().bounds();
   private static final Duration HEARTBEAT = Duration.ofNanos(BOUNDS.heartbeatNanos());
 
   private final Simulation simulation = new Simulation(1);
   private final RetransmitBudget checks =
-      new RetransmitBudget(simulation, new NodeBounds[] {BOUNDS, BOUNDS});
+      new RetransmitBudget(simulation, new ConfiguredNodeLimits[] {BOUNDS, BOUNDS});
 
   private static Message append(int replication, long index, EntryBatch entries) {
     return new Message.AppendEntries(

@@ -68,7 +68,7 @@ class StorageChecksTest {
     machine.crash();
     machine.open();
     Identity second = machine.storage().identity();
-    CountedStarts starts = new CountedStarts();
+    BootCounterChecks starts = new BootCounterChecks();
     starts.begins();
     starts.begins();
 
@@ -82,7 +82,7 @@ class StorageChecksTest {
 
   @Test
   void aStartThatNobodyBeganIsSeen() {
-    CountedStarts starts = new CountedStarts();
+    BootCounterChecks starts = new BootCounterChecks();
     machine.crash();
     machine.open();
 

@@ -13,7 +13,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.SegmentedStorage;

@@ -8,8 +8,8 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.testkit.checks.CallsInCalm;
-import io.bowline.raft.testkit.checks.CallsInCalm.Kind;
+import io.bowline.raft.testkit.checks.FaultFreeCallListener;
+import io.bowline.raft.testkit.checks.FaultFreeCallListener.Kind;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -48,12 +48,12 @@ class CalmChecksTest {
     }
   }
 
-  private CallsInCalm.Asked ask(int slot) {
+  private FaultFreeCallListener.Asked ask(int slot) {
     return Objects.requireNonNull(cluster.history().inCalm(Kind.READ, slot));
   }
 
   private void answer(Duration after) {
-    CallsInCalm.Asked asked = ask(cluster.leaderSlot());
+    FaultFreeCallListener.Asked asked = ask(cluster.leaderSlot());
     simulation.run(after);
     asked.ended(new Outcome.Committed<>(new FoundingId(0, 0), 1, "it"));
   }
@@ -125,7 +125,7 @@ class CalmChecksTest {
   @Test
   void aCallThatOutlastsTheCalmIsNotJudged() {
     beCalm();
-    CallsInCalm.Asked asked = ask(cluster.leaderSlot());
+    FaultFreeCallListener.Asked asked = ask(cluster.leaderSlot());
     simulation.run(ANSWERED);
     cluster.calm().end();
 

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.testkit.checks.TermRuns;
+import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -37,7 +37,7 @@ class CommitGaugeTest {
     simulation.run(Duration.ofSeconds(10));
     int leader = cluster.leaderSlot();
     int stalled = (leader + 1) % 3;
-    TermRuns onDisk = cluster.protocol().node(stalled).durable().log();
+    LogTermModel onDisk = cluster.protocol().node(stalled).durable().log();
     long before = committed[stalled];
 
     cluster.stall(stalled, 5_000_000_000L);

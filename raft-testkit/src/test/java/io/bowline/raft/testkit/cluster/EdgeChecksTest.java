@@ -7,13 +7,13 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.TermRun;
-import io.bowline.raft.runtime.NodeEnvironment.Stage;
-import io.bowline.raft.testkit.checks.History;
-import io.bowline.raft.testkit.checks.Service;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
 import io.bowline.raft.testkit.disk.ProcessDisk;
 import io.bowline.raft.testkit.faults.DirectoryFault;
 import io.bowline.raft.testkit.faults.ForeignFault;
-import io.bowline.raft.testkit.network.AbsurdNumbers;
+import io.bowline.raft.testkit.network.InvalidNumberInjector;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.Life;
@@ -148,21 +148,23 @@ class EdgeChecksTest {
     Message append =
         new Message.AppendReply(FIRST, 5, 6, false, 7, 8, List.of(new TermRun(9, 10, 11)));
 
-    assertThat(AbsurdNumbers.countIn(append)).isEqualTo(7);
-    assertThat(AbsurdNumbers.with(append, 1, 1L << 62))
+    assertThat(InvalidNumberInjector.countIn(append)).isEqualTo(7);
+    assertThat(InvalidNumberInjector.with(append, 1, 1L << 62))
         .isEqualTo(
             new Message.AppendReply(
                 FIRST, 5, Integer.MAX_VALUE, false, 7, 8, List.of(new TermRun(9, 10, 11))));
-    assertThat(AbsurdNumbers.with(append, 6, 0))
+    assertThat(InvalidNumberInjector.with(append, 6, 0))
         .isEqualTo(
             new Message.AppendReply(FIRST, 5, 6, false, 7, 8, List.of(new TermRun(9, 10, 0))));
-    assertThat(AbsurdNumbers.with(new Message.PreVote(FIRST, 1, new EntryId(2, 3)), 2, 1L << 62))
+    assertThat(
+            InvalidNumberInjector.with(
+                new Message.PreVote(FIRST, 1, new EntryId(2, 3)), 2, 1L << 62))
         .isEqualTo(new Message.PreVote(FIRST, 1, new EntryId(2, 1L << 62)));
   }
 
   @Test
   void oneMessageOfOneMemberIsAbsurd() {
-    AbsurdNumbers absurd = new AbsurdNumbers(2);
+    InvalidNumberInjector absurd = new InvalidNumberInjector(2);
     Message beat = new Message.Heartbeat(FIRST, 1, 2, 3, 4, 0);
     Life member = new Life(0, 1);
     absurd.says(0, 1, 0, Long.MAX_VALUE);
@@ -186,10 +188,10 @@ class EdgeChecksTest {
   @Test
   void theNeighboursHaveALogOfTheirOwnAndAreCheckedAlike() {
     Cluster cluster = serving(withNeighbour());
-    Service<?, ?> neighbour = cluster.neighbour();
+    ServiceRunContext<?, ?> neighbour = cluster.neighbour();
     assertThat(neighbour).isNotNull();
     assertThat(neighbour.ghost().effective()).isGreaterThan(50);
-    assertThat(neighbour.history().count(History.State.COMMITTED)).isGreaterThan(50);
+    assertThat(neighbour.history().count(CheckedCallHistory.State.COMMITTED)).isGreaterThan(50);
     cluster.crash(1);
     simulation.run(Duration.ofSeconds(5));
     cluster.restart(1);
@@ -207,7 +209,7 @@ class EdgeChecksTest {
   @Test
   void oneGroupDoesNotFeelThatTheOthersStateMachinesStand() {
     Cluster cluster = serving(withNeighbour());
-    Service<?, ?> neighbour = cluster.neighbour();
+    ServiceRunContext<?, ?> neighbour = cluster.neighbour();
     assertThat(neighbour).isNotNull();
     long ours = cluster.ghost().lastIndex();
     long theirs = neighbour.ghost().lastIndex();

@@ -4,7 +4,7 @@ import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.testkit.checks.Holdings;
+import io.bowline.raft.testkit.checks.HeapWalker;
 import io.bowline.raft.testkit.checks.LeakChecks;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -24,7 +24,7 @@ class LeakChecksTest {
 
   private final Simulation simulation = new Simulation(1);
   private final Cluster cluster = new Cluster(simulation, ClusterSettings.calm(3, 2), new Ledger());
-  private final AtRest rest = new AtRest(simulation, cluster);
+  private final IdleResourceChecks rest = new IdleResourceChecks(simulation, cluster);
 
   LeakChecksTest() {
     cluster.start();
@@ -95,11 +95,11 @@ class LeakChecksTest {
   void eachCounterOfWhatWaitsIsThere() {
     RaftNode<?, ?> leader = Objects.requireNonNull(cluster.node(cluster.leaderSlot()).node());
 
-    assertThat(Holdings.of(leader).numbers().keySet()).containsAll(LeakChecks.WAITING);
+    assertThat(HeapWalker.of(leader).numbers().keySet()).containsAll(LeakChecks.WAITING);
   }
 
   private @Nullable String leak() {
     LeakChecks allowed = new LeakChecks(2, 1, 0, 8, 8, 4 << 20, true);
-    return allowed.leak(Holdings.of(Objects.requireNonNull(cluster.node(0).node())));
+    return allowed.leak(HeapWalker.of(Objects.requireNonNull(cluster.node(0).node())));
   }
 }

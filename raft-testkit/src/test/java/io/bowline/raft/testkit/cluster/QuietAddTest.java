@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.MembershipOutcome.Done;
-import io.bowline.raft.testkit.checks.KeptState;
-import io.bowline.raft.testkit.checks.SnapshotMark;
+import io.bowline.raft.testkit.checks.RetainedLogTracker;
+import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.simulation.Mark;
 import io.bowline.raft.testkit.simulation.Names;
@@ -28,7 +28,7 @@ class QuietAddTest {
           simulation,
           ClusterSettings.calm(3, 0).withSpares(List.of(NodeSettings.calm())),
           new Ledger());
-  private final KeptState kept = cluster.protocol().kept();
+  private final RetainedLogTracker kept = cluster.protocol().kept();
 
   /** Who starts anew while a snapshot brings it in. */
   enum Victim {
@@ -64,13 +64,13 @@ class QuietAddTest {
     cluster.restart(NEWCOMER);
     MemberChange add = new MemberChange.AddVoter(cluster.id(NEWCOMER), Names.address(NEWCOMER));
 
-    Errand errand =
+    OperatorRequest errand =
         Objects.requireNonNull(cluster.operators().ask(List.of(add), Duration.ofSeconds(10)));
     if (victim != Victim.NOBODY) {
       Mark step =
           victim == Victim.LEADER
-              ? SnapshotMark.SNAPSHOT_PART_SENT
-              : SnapshotMark.SNAPSHOT_INSTALLED;
+              ? SnapshotCoverage.SNAPSHOT_PART_SENT
+              : SnapshotCoverage.SNAPSHOT_INSTALLED;
       await(() -> simulation.marks().seen().containsKey(step.text()));
       int slot = victim == Victim.LEADER ? cluster.leaderSlot() : NEWCOMER;
       cluster.crash(slot);
@@ -79,7 +79,7 @@ class QuietAddTest {
     await(errand::isEnded);
 
     assertThat(errand.outcome()).isInstanceOf(Done.class);
-    assertThat(simulation.marks().seen()).containsKey(SnapshotMark.SNAPSHOT_INSTALLED.text());
+    assertThat(simulation.marks().seen()).containsKey(SnapshotCoverage.SNAPSHOT_INSTALLED.text());
     assertThat(cluster.ghost().effective()).isEqualTo(commands);
   }
 }

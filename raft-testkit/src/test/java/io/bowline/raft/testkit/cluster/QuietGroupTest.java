@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.testkit.checks.Call;
-import io.bowline.raft.testkit.checks.History;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
+import io.bowline.raft.testkit.checks.RecordedCall;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.LedgerAnswer;
@@ -100,8 +100,9 @@ class QuietGroupTest {
 
   @SuppressWarnings("unchecked") // the ledger's is the only service here
   private void write(RaftNode<?, ?> node) {
-    History<LedgerOp, LedgerAnswer> history = (History<LedgerOp, LedgerAnswer>) cluster.history();
-    Call<LedgerOp> call = history.invoked(0, false, random);
+    CheckedCallHistory<LedgerOp, LedgerAnswer> history =
+        (CheckedCallHistory<LedgerOp, LedgerAnswer>) cluster.history();
+    RecordedCall<LedgerOp> call = history.invoked(0, false, random);
     CompletableFuture<Outcome<LedgerAnswer>> future =
         ((RaftNode<LedgerOp, LedgerAnswer>) node).propose(call.value());
     history.sent(call);

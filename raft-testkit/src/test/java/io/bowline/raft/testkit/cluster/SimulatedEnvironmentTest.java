@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.testkit.disk.DiskTiming;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.simulation.Life;

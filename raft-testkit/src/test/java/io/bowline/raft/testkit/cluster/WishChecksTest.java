@@ -7,7 +7,7 @@ import io.bowline.raft.RaftAdmin;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.checks.MemberMark;
+import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
 import io.bowline.raft.testkit.faults.Fault;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -33,12 +33,12 @@ class WishChecksTest {
     other = (leader + 1) % 3;
   }
 
-  private Errand ask(MemberChange change) {
+  private OperatorRequest ask(MemberChange change) {
     return Objects.requireNonNull(cluster.operators().ask(List.of(change), SECOND));
   }
 
   private void done(MemberChange change) {
-    Errand errand = ask(change);
+    OperatorRequest errand = ask(change);
     simulation.run(SECOND);
     assertThat(errand.outcome()).isInstanceOf(Done.class);
   }
@@ -66,7 +66,7 @@ class WishChecksTest {
   @Test
   void aLeaderThatIsKnownToStandStillMayTakeLonger() {
     cluster.pause(leader, Duration.ofSeconds(8).toNanos());
-    Errand errand = ask(describe());
+    OperatorRequest errand = ask(describe());
 
     simulation.run(Duration.ofSeconds(12));
 
@@ -93,7 +93,7 @@ class WishChecksTest {
 
     simulation.run(Duration.ofSeconds(3));
 
-    assertThat(simulation.marks().seen()).containsKey(MemberMark.WISH_DONE_IN_CALM.text());
+    assertThat(simulation.marks().seen()).containsKey(MembershipCoverage.WISH_DONE_IN_CALM.text());
   }
 
   @Test
@@ -102,15 +102,15 @@ class WishChecksTest {
     Fault.isolate(cluster.id(other)).strike(cluster);
     done(new MemberChange.Remove(cluster.id(other)));
 
-    assertSeen("REMOVED_IS_TOLD", () -> new MembershipViews(cluster).require(members));
+    assertSeen("REMOVED_IS_TOLD", () -> new MembershipViewChecks(cluster).require(members));
   }
 
   @Test
   void oneThatIsReachedIsTold() {
     done(new MemberChange.Remove(cluster.id(other)));
 
-    new MembershipViews(cluster).require(List.of(leader, (leader + 2) % 3));
+    new MembershipViewChecks(cluster).require(List.of(leader, (leader + 2) % 3));
 
-    assertThat(simulation.marks().seen()).containsKey(MemberMark.TOLD_OF_REMOVAL.text());
+    assertThat(simulation.marks().seen()).containsKey(MembershipCoverage.TOLD_OF_REMOVAL.text());
   }
 }

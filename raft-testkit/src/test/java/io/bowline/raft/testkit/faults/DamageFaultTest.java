@@ -4,7 +4,7 @@ import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.checks.History;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
 import io.bowline.raft.testkit.cluster.NodeSettings;
@@ -153,7 +153,7 @@ class DamageFaultTest {
     var seen = simulation.marks().seen();
     assertThat(seen).containsEntry(FaultMark.LEADER_DIED_UNANSWERED.text(), 4L);
     assertThat(seen).containsEntry(FaultMark.BOTH_DIED_UNANSWERED.text(), 2L);
-    assertThat(cluster.history().count(History.State.ABANDONED)).isPositive();
+    assertThat(cluster.history().count(CheckedCallHistory.State.ABANDONED)).isPositive();
     assertThat(cluster.ghost().effective()).isPositive();
   }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.runtime.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.testkit.cluster.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.service.ForeignCode;
@@ -64,11 +64,12 @@ class ForeignFaultTest {
     faults.add(new DirectoryFault.Flip(FIRST, 11));
 
     for (Fault fault : faults) {
-      assertThat(FaultText.parse(FaultText.format(fault))).isEqualTo(fault);
+      assertThat(FaultTextCodec.parse(FaultTextCodec.format(fault))).isEqualTo(fault);
     }
-    assertThat(FaultText.format(faults.get(0)))
+    assertThat(FaultTextCodec.format(faults.get(0)))
         .isEqualTo("ForeignThrows node=n1 seam=ENCODE_COMMAND what=RUNTIME_EXCEPTION times=2");
-    assertThatThrownBy(() -> FaultText.parse("ForeignThrows node=n1 seam=HOUSE what=ERROR times=2"))
+    assertThatThrownBy(
+            () -> FaultTextCodec.parse("ForeignThrows node=n1 seam=HOUSE what=ERROR times=2"))
         .hasMessageContaining("HOUSE is no Seam");
   }
 

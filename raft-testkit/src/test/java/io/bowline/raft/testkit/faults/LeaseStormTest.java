@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.testkit.checks.ReadMark;
+import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
 import io.bowline.raft.testkit.service.Ledger;
@@ -37,6 +37,6 @@ class LeaseStormTest {
     simulation.run(Duration.ofSeconds(9));
 
     assertThat(simulation.marks().seen())
-        .containsKey(ReadMark.LEASE_READ_STALE_BY_A_STOOD_CLOCK.text());
+        .containsKey(ReadCoverage.LEASE_READ_STALE_BY_A_STOOD_CLOCK.text());
   }
 }

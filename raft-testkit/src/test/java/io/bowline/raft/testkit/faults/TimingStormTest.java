@@ -8,13 +8,13 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.testkit.checks.ElectionMark;
-import io.bowline.raft.testkit.checks.LogMark;
-import io.bowline.raft.testkit.checks.ReplicationMark;
+import io.bowline.raft.testkit.checks.coverage.ElectionCoverage;
+import io.bowline.raft.testkit.checks.coverage.LogCoverage;
+import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
-import io.bowline.raft.testkit.network.NetworkMark;
-import io.bowline.raft.testkit.network.RepeatedCalls;
+import io.bowline.raft.testkit.network.NetworkCoverage;
+import io.bowline.raft.testkit.network.RetriedCommandTracker;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.simulation.Mark;
 import io.bowline.raft.testkit.simulation.Names;
@@ -54,7 +54,7 @@ class TimingStormTest {
   }
 
   private void requireMark(Mark mark, Fault storm, int mostStrikes) {
-    assertThat(FaultText.parse(FaultText.format(storm))).isEqualTo(storm);
+    assertThat(FaultTextCodec.parse(FaultTextCodec.format(storm))).isEqualTo(storm);
     cluster.start();
     run(storm instanceof TimingStorm.FirstLeaderAlone ? 0 : 5);
     assertThat(simulation.marks().seen()).doesNotContainKey(mark.text());
@@ -75,35 +75,35 @@ class TimingStormTest {
   @Test
   void entriesAreReadForAReplicationThatIsOver() {
     requireMark(
-        ReplicationMark.READ_BACK_OF_OLD_REPLICATION,
+        ReplicationCoverage.READ_BACK_OF_OLD_REPLICATION,
         new TimingStorm.LateReadBack(1_000 * MILLI, 1_000 * MILLI, 1));
   }
 
   @Test
   void aVoterHearsItsLeaderAndThenTheQuestion() {
-    requireMark(ElectionMark.VOTE_ASKED_LATE, new TimingStorm.LateVoteRequest(20 * MILLI));
+    requireMark(ElectionCoverage.VOTE_ASKED_LATE, new TimingStorm.LateVoteRequest(20 * MILLI));
   }
 
   @Test
   void aMembershipEntryIsOverwritten() {
-    requireMark(LogMark.TRUNCATED_MEMBERSHIP, new OperatorFault.LoneMove(FIRST));
+    requireMark(LogCoverage.TRUNCATED_MEMBERSHIP, new OperatorFault.LoneMove(FIRST));
   }
 
   @Test
   void anOverwriteIsCommittedWhileWhatItOverwritesIsForced() {
     requireMark(
-        ReplicationMark.COMMIT_OVER_ENTRY_IN_FORCE,
+        ReplicationCoverage.COMMIT_OVER_ENTRY_IN_FORCE,
         new TimingStorm.OverwriteInForce(4_000 * MILLI));
   }
 
   @Test
   void aWriteWaitsForRoom() {
-    requireMark(LogMark.WRITE_HELD_FOR_ROOM, new TimingStorm.HeldForRoom(FIRST));
+    requireMark(LogCoverage.WRITE_HELD_FOR_ROOM, new TimingStorm.HeldForRoom(FIRST));
   }
 
   @Test
   void theFirstLeadersEntriesAreOverwritten() {
-    requireMark(LogMark.TRUNCATED_FROM_THE_FIRST, new TimingStorm.FirstLeaderAlone());
+    requireMark(LogCoverage.TRUNCATED_FROM_THE_FIRST, new TimingStorm.FirstLeaderAlone());
   }
 
   @Test
@@ -115,14 +115,14 @@ class TimingStormTest {
   @Test
   void aFollowerAgreesInFrontOfAnOlderLeadersEntries() {
     requireMark(
-        ReplicationMark.MATCHED_BEFORE_OTHERS_ENTRIES,
+        ReplicationCoverage.MATCHED_BEFORE_OTHERS_ENTRIES,
         new TimingStorm.RepairFails(1_000 * MILLI),
         4);
   }
 
   @Test
   void callsOfOneBatchEndByTheirOwnDeadlines() {
-    RepeatedCalls calls = new RepeatedCalls(simulation.marks());
+    RetriedCommandTracker calls = new RetriedCommandTracker(simulation.marks());
     SessionHeader session = new SessionHeader(3, new SessionKey(1, 2), 1, 1);
     Payload none = Payload.of(new byte[0]);
     for (long apart : new long[] {0, 1}) {
@@ -134,6 +134,7 @@ class TimingStormTest {
       calls.answered(new ClientReply.Unknown(1, "late"));
       calls.answered(new ClientReply.Done(2, 9, none));
     }
-    assertThat(simulation.marks().seen()).containsKey(NetworkMark.CALLS_OF_APART_DEADLINES.text());
+    assertThat(simulation.marks().seen())
+        .containsKey(NetworkCoverage.CALLS_OF_APART_DEADLINES.text());
   }
 }

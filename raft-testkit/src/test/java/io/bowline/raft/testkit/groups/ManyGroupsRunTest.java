@@ -33,7 +33,7 @@ class ManyGroupsRunTest {
         .containsAll(
             trace != null
                 ? List.of()
-                : Stream.of(GroupMark.values()).map(GroupMark::text).toList());
+                : Stream.of(MultiGroupCoverage.values()).map(MultiGroupCoverage::text).toList());
   }
 
   @Test

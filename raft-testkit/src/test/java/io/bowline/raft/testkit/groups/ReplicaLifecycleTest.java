@@ -9,8 +9,6 @@ import io.bowline.raft.GroupsOutcome;
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
-import io.bowline.raft.host.HostWord;
-import io.bowline.raft.host.WordForm;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
@@ -18,7 +16,9 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.runtime.SimulatorDoor;
+import io.bowline.raft.multigroup.HostMessage;
+import io.bowline.raft.multigroup.HostMessageCodec;
+import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.testkit.cluster.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.DiskTiming;
@@ -64,8 +64,8 @@ class ReplicaLifecycleTest {
   private final Machine sender = new Machine(0);
   private final Machine target = new Machine(1);
   private final StalledRequests stalled = new StalledRequests();
-  private final List<HostWord> sent = new ArrayList<>();
-  private Predicate<HostWord> isLost = stalled::drops;
+  private final List<HostMessage> sent = new ArrayList<>();
+  private Predicate<HostMessage> isLost = stalled::drops;
   private int cleanups;
   private boolean cleanupFails;
 
@@ -128,8 +128,8 @@ class ReplicaLifecycleTest {
 
   @Test
   void replayedMessagesChangeNothing() {
-    List<HostWord> joinMessages = messagesOf(this::join);
-    List<HostWord> destroyMessages = messagesOf(this::destroy);
+    List<HostMessage> joinMessages = messagesOf(this::join);
+    List<HostMessage> destroyMessages = messagesOf(this::destroy);
 
     joinMessages.forEach(this::deliver);
     assertThat(target.hasReplica()).isFalse();
@@ -173,18 +173,18 @@ class ReplicaLifecycleTest {
 
   @Test
   void obeysThePlainRequestsOfAnOlderRelease() {
-    deliver(new HostWord.Make(1, GROUP, null));
+    deliver(new HostMessage.Make(1, GROUP, null));
     assertThat(target.hasReplica()).isTrue();
 
-    deliver(new HostWord.Destroy(2, GROUP, ANY_ID));
+    deliver(new HostMessage.Destroy(2, GROUP, ANY_ID));
     assertThat(target.hasReplica()).isFalse();
-    assertThat(sent).contains(new HostWord.Answer(1, ""), new HostWord.Answer(2, ""));
+    assertThat(sent).contains(new HostMessage.Answer(1, ""), new HostMessage.Answer(2, ""));
   }
 
   @Test
   void sendsPlainRequestsForAnOlderRelease() {
-    assertThat(messagesOf(this::join)).hasAtLeastOneElementOfType(HostWord.Make.class);
-    assertThat(messagesOf(this::destroy)).hasAtLeastOneElementOfType(HostWord.Destroy.class);
+    assertThat(messagesOf(this::join)).hasAtLeastOneElementOfType(HostMessage.Make.class);
+    assertThat(messagesOf(this::destroy)).hasAtLeastOneElementOfType(HostMessage.Destroy.class);
   }
 
   @Test
@@ -221,7 +221,7 @@ class ReplicaLifecycleTest {
       simulation.run(Duration.ofSeconds(3));
       cleanups = 0;
       target.process().disk.arm(step, target::cutPower);
-      deliver(new HostWord.Destroy(step, GROUP, ANY_ID));
+      deliver(new HostMessage.Destroy(step, GROUP, ANY_ID));
       if (!target.process().life.isDead()) {
         break;
       }
@@ -267,23 +267,24 @@ class ReplicaLifecycleTest {
   }
 
   private <T> T withLostAnswers(Supplier<T> call) {
-    isLost = HostWord.Answer.class::isInstance;
+    isLost = HostMessage.Answer.class::isInstance;
     T result = call.get();
     simulation.run(Duration.ofSeconds(5));
     isLost = stalled::drops;
     return result;
   }
 
-  private List<HostWord> messagesOf(Supplier<CompletableFuture<GroupsOutcome<NodeId>>> call) {
+  private List<HostMessage> messagesOf(Supplier<CompletableFuture<GroupsOutcome<NodeId>>> call) {
     sent.clear();
     succeeds(call.get());
     return sent.stream()
-        .filter(one -> one instanceof HostWord.Guarded || one instanceof HostWord.Request)
+        .filter(one -> one instanceof HostMessage.Guarded || one instanceof HostMessage.Request)
         .toList();
   }
 
-  private void deliver(HostWord message) {
-    Objects.requireNonNull(sender.transport).sendHostMessage(TARGET, WordForm.encode(message));
+  private void deliver(HostMessage message) {
+    Objects.requireNonNull(sender.transport)
+        .sendHostMessage(TARGET, HostMessageCodec.encode(message));
     simulation.run(Duration.ofMillis(200));
   }
 
@@ -292,7 +293,7 @@ class ReplicaLifecycleTest {
     private final int slot;
     private final Prng random;
     private final SimulatedDisk disk;
-    private Host.@Nullable Running process;
+    private SimulatedHost.@Nullable Running process;
     private @Nullable Transport transport;
     private int starts;
 
@@ -306,7 +307,7 @@ class ReplicaLifecycleTest {
       network.listen(Names.address(slot), slot);
     }
 
-    Host.Running process() {
+    SimulatedHost.Running process() {
       return Objects.requireNonNull(process);
     }
 
@@ -321,14 +322,14 @@ class ReplicaLifecycleTest {
       SimulatedEnvironment environment =
           new SimulatedEnvironment(
               simulation, life, clock, files, random.split("start " + starts), 0, 0);
-      process = new Host.Running(life, files, environment, 0);
+      process = new SimulatedHost.Running(life, files, environment, 0);
       transport = network.transport(life, Names.address(slot));
       RaftHost.Builder builder =
           RaftHost.builder()
               .cluster(Names.CLUSTER)
               .node(Names.id(slot))
               .transport(lossy(transport));
-      SimulatorDoor.enter(builder, environment);
+      EnvironmentInjector.enter(builder, environment);
       simulation.run(() -> open(builder));
     }
 
@@ -338,7 +339,7 @@ class ReplicaLifecycleTest {
         HostDirectory directory =
             host.directory(
                 Path.of("/data/host"),
-                StorageOptions.defaults().withSegmentBytes(Host.SEGMENT_BYTES),
+                StorageOptions.defaults().withSegmentBytes(SimulatedHost.SEGMENT_BYTES),
                 this);
         process().host = host;
         process().directory = directory;
@@ -357,7 +358,7 @@ class ReplicaLifecycleTest {
               new Class<?>[] {Transport.class},
               (proxy, method, arguments) -> {
                 if (method.getParameterCount() == 2 && arguments[1] instanceof Payload bytes) {
-                  HostWord message = Objects.requireNonNull(WordForm.decode(bytes));
+                  HostMessage message = Objects.requireNonNull(HostMessageCodec.decode(bytes));
                   sent.add(message);
                   if (isLost.test(message)) {
                     return false;
@@ -384,7 +385,8 @@ class ReplicaLifecycleTest {
 
     @Override
     public GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
-      Replica replica = new Replica(new Group(simulation, group, List.of(slot)), slot);
+      HashingStateMachine replica =
+          new HashingStateMachine(new ReferenceGroup(simulation, group, List.of(slot)), slot);
       return host.group(group, replica).commands(Codec.utf8()).replies(Codec.int64());
     }
 

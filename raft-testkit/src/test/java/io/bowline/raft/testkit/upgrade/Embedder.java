@@ -15,8 +15,8 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.runtime.NodeEnvironment;
-import io.bowline.raft.runtime.SimulatorDoor;
+import io.bowline.raft.runtime.exec.EnvironmentInjector;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
@@ -42,7 +42,7 @@ final class Embedder implements Program {
   public void listen(NodeId id, NodeEnvironment world, Transport transport) {
     RaftHost.Builder builder =
         RaftHost.builder().cluster(Names.CLUSTER).node(id).transport(transport);
-    SimulatorDoor.enter(builder, world);
+    EnvironmentInjector.enter(builder, world);
     try {
       host = builder.open();
     } catch (RaftException e) {

@@ -94,15 +94,15 @@ final class LevelTwo {
 
   private static List<SeededBug.Edit> entryType(int from) {
     String encoded =
-        "OwnEntries.encode(proposed.proposals(), append.first(), append.replicatedTime());";
+        "EntryEncoder.encode(proposed.proposals(), append.first(), append.replicatedTime());";
     return List.of(
         edit(
             "model/EntryType",
             "  SESSION_OPEN(5),",
             "  SESSION_OPEN(5), STAMPED(" + ENTRY_TYPE + "),"),
-        edit("model/EntryCheck", "case SESSION_COMMAND ->", "case SESSION_COMMAND, STAMPED ->"),
+        edit("model/EntryValidator", "case SESSION_COMMAND ->", "case SESSION_COMMAND, STAMPED ->"),
         edit(
-            "runtime/ApplyCursor",
+            "runtime/apply/ApplyCursor",
             "type == EntryType.SESSION_COMMAND",
             "type == EntryType.SESSION_COMMAND || type == EntryType.STAMPED"),
         edit(
@@ -128,7 +128,7 @@ final class LevelTwo {
   }
 
   private static List<SeededBug.Edit> fileSection(int from) {
-    String file = "storage/snapshot/SnapshotRecords";
+    String file = "storage/snapshot/SnapshotMetadataCodec";
     String section = "\"" + SECTION + "\".getBytes()";
     return List.of(
         edit(
@@ -149,7 +149,7 @@ final class LevelTwo {
   private static List<SeededBug.Edit> changedApply() {
     return List.of(
         edit(
-            "runtime/ApplyCursor",
+            "runtime/apply/ApplyCursor",
             "return entries.time();",
             "return entries.time()"
                 + " - (sessions.settings().featureLevel() >= 2 ? entries.time() % 1_000_000 : 0);"));
@@ -158,7 +158,10 @@ final class LevelTwo {
   private static List<SeededBug.Edit> knowsTheLevels() {
     String file = "runtime/EffectRunner";
     return List.of(
-        edit(file, "final class EffectRunner {", "final class EffectRunner { Levels levels;"),
+        edit(
+            file,
+            "final class EffectRunner {",
+            "final class EffectRunner { io.bowline.raft.runtime.apply.CompatibilityLevels levels;"),
         edit("runtime/NodeRuntime", "this.loop =", "runner.levels = levels; this.loop ="));
   }
 

@@ -4,7 +4,7 @@ import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.runtime.NodeEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.transport.Transport;
 import org.jspecify.annotations.Nullable;
 

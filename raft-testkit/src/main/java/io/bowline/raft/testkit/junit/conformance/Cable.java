@@ -29,6 +29,6 @@ public interface Cable extends AutoCloseable {
    * @param target where it leads: a port of this machine, {@code host:port}
    */
   static Cable tcp(String target) throws IOException {
-    return new TcpCable(target);
+    return new TcpFaultProxy(target);
   }
 }

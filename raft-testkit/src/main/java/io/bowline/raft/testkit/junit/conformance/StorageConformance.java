@@ -43,52 +43,53 @@ public abstract class StorageConformance extends StorageDeaths {
   /** For JUnit, which makes one for each test. */
   protected StorageConformance() {}
 
-  private DiskMedium disk(long seed) {
+  private SimulatedDiskMedium disk(long seed) {
     StorageMedium medium = medium();
-    assumeTrue(medium instanceof DiskMedium, "the storage is not built on Disk");
-    return ((DiskMedium) medium).another(seed);
+    assumeTrue(medium instanceof SimulatedDiskMedium, "the storage is not built on Disk");
+    return ((SimulatedDiskMedium) medium).another(seed);
   }
 
   /** For rules: appends, ballots, overwrites, idle times and enough bytes for a second segment. */
-  private static boolean live(OpenedStorage storage) {
-    return storage.trySave(new Ballot(1, Place.SELF)) == null
-        && storage.tryAppend(Entries.commands(1, 1, 2, 100)) == null
-        && storage.tryAppend(Entries.commands(3, 1, 2, 700), Entries.commands(5, 1, 1, 9)) == null
+  private static boolean live(StorageDriver storage) {
+    return storage.trySave(new Ballot(1, StorageFixture.SELF)) == null
+        && storage.tryAppend(TestEntries.commands(1, 1, 2, 100)) == null
+        && storage.tryAppend(TestEntries.commands(3, 1, 2, 700), TestEntries.commands(5, 1, 1, 9))
+            == null
         && storage.trySave(new Ballot(2, null)) == null
-        && storage.tryAppend(Entries.commands(4, 2, 1, 1_500)) == null
+        && storage.tryAppend(TestEntries.commands(4, 2, 1, 1_500)) == null
         && storage.tryIdle() == null
-        && storage.tryAppend(Entries.commands(5, 2, 1, LARGE)) == null
-        && storage.tryAppend(Entries.commands(6, 2, 1, LARGE)) == null
-        && storage.tryAppend(Entries.commands(7, 2, 1, LARGE)) == null
-        && storage.trySave(new Ballot(3, Place.STRANGER)) == null
-        && storage.tryAppend(Entries.commands(7, 3, 3, 40)) == null;
+        && storage.tryAppend(TestEntries.commands(5, 2, 1, LARGE)) == null
+        && storage.tryAppend(TestEntries.commands(6, 2, 1, LARGE)) == null
+        && storage.tryAppend(TestEntries.commands(7, 2, 1, LARGE)) == null
+        && storage.trySave(new Ballot(3, StorageFixture.STRANGER)) == null
+        && storage.tryAppend(TestEntries.commands(7, 3, 3, 40)) == null;
   }
 
   /** A place whose process has lived until that strike; {@code null} if it is behind the end. */
-  private @Nullable Place struck(long seed, Strike strike) throws StorageException {
-    Place place = place(disk(seed));
-    DiskMedium medium = (DiskMedium) place.medium();
-    OpenedStorage storage = place.bootstrap();
+  private @Nullable StorageFixture struck(long seed, CrashPoint strike) throws StorageException {
+    StorageFixture place = place(disk(seed));
+    SimulatedDiskMedium medium = (SimulatedDiskMedium) place.medium();
+    StorageDriver storage = place.bootstrap();
     medium.current().arm(strike);
     try {
       live(storage);
-    } catch (Killed killed) {
+    } catch (SimulatedCrash killed) {
       return place;
     }
     assertTrue(strike.at() < ENDLESS, "a short life changes the disk without end");
     return medium.current().isStruck() ? place : null;
   }
 
-  private static void lose(Place place, double survival) {
-    ((DiskMedium) place.medium()).powerCut(survival);
+  private static void lose(StorageFixture place, double survival) {
+    ((SimulatedDiskMedium) place.medium()).powerCut(survival);
   }
 
   /** What was recovered is a log like any other: it takes entries, which are durable too. */
-  private static void requireUsable(Place place, OpenedStorage storage, String story)
+  private static void requireUsable(StorageFixture place, StorageDriver storage, String story)
       throws StorageException {
     storage.saveNextTerm(null);
     long next = place.model().lastIndex() + 1;
-    storage.append(Entries.commands(next, place.model().ballot().term(), 2, 90));
+    storage.append(TestEntries.commands(next, place.model().ballot().term(), 2, 90));
     lose(place, 0);
     place.recover(story + ", then two entries and a power cut").close();
   }
@@ -97,7 +98,7 @@ public abstract class StorageConformance extends StorageDeaths {
   final void aDeathAtAnyChangeOfTheDiskLosesNothingThatWasCompleted() throws StorageException {
     for (End how : List.of(End.KILL, End.POWER_CUT)) {
       int at = 1;
-      for (Place place = struck(at, Strike.kill(at)); place != null; ) {
+      for (StorageFixture place = struck(at, CrashPoint.kill(at)); place != null; ) {
         String story = how + " before change " + at + " of the disk";
         if (how == End.KILL) {
           place.medium().killProcess();
@@ -106,7 +107,7 @@ public abstract class StorageConformance extends StorageDeaths {
         }
         requireUsable(place, place.recover(story), story);
         at++;
-        place = struck(at, Strike.kill(at));
+        place = struck(at, CrashPoint.kill(at));
       }
       assertTrue(at > 1, "a storage that never changes its disk");
     }
@@ -115,17 +116,17 @@ public abstract class StorageConformance extends StorageDeaths {
   @Test
   final void aTornWriteIsNeverHalfAnEntry() throws StorageException {
     int at = 1;
-    for (Place place = struck(at, Strike.tear(at)); place != null; ) {
+    for (StorageFixture place = struck(at, CrashPoint.tear(at)); place != null; ) {
       lose(place, 1);
       place.recover("write " + at + " ended after half of its sectors");
-      place = struck(++at, Strike.tear(at));
+      place = struck(++at, CrashPoint.tear(at));
     }
     at = 1;
-    for (Place place = struck(at, Strike.kill(at)); place != null; ) {
+    for (StorageFixture place = struck(at, CrashPoint.kill(at)); place != null; ) {
       lose(place, 0.5);
       String story = "a power cut before change " + at + " took half of the sectors";
       requireUsable(place, place.recover(story), story);
-      place = struck(++at, Strike.kill(at));
+      place = struck(++at, CrashPoint.kill(at));
     }
   }
 
@@ -138,10 +139,10 @@ public abstract class StorageConformance extends StorageDeaths {
       boolean struck = true;
       while (struck) {
         assertTrue(at < ENDLESS, "a short life changes the disk without end");
-        Place place = place(disk(at));
-        OpenedStorage storage = place.bootstrap();
-        StruckDisk process = ((DiskMedium) place.medium()).current();
-        process.arm(Strike.fail(at));
+        StorageFixture place = place(disk(at));
+        StorageDriver storage = place.bootstrap();
+        CrashingDisk process = ((SimulatedDiskMedium) place.medium()).current();
+        process.arm(CrashPoint.fail(at));
         boolean whole = live(storage);
         struck = process.isStruck();
         String story = "write or force " + at + " failed";
@@ -161,18 +162,18 @@ public abstract class StorageConformance extends StorageDeaths {
   }
 
   /** Beside the model: what fails is not under way. */
-  private void requirePoisoned(Place place, OpenedStorage storage, String story) {
-    OpenedStorage.Pending ballot = new OpenedStorage.Pending(() -> {});
-    storage.storage().saveBallot(new Ballot(9, Place.STRANGER), ballot);
+  private void requirePoisoned(StorageFixture place, StorageDriver storage, String story) {
+    StorageDriver.Pending ballot = new StorageDriver.Pending(() -> {});
+    storage.storage().saveBallot(new Ballot(9, StorageFixture.STRANGER), ballot);
     requireFailure(ballot, "a ballot after " + story);
     if (place.model().ballot().term() > 0) { // else nobody may append
-      OpenedStorage.Pending append = new OpenedStorage.Pending(() -> {});
-      storage.storage().append(List.of(Entries.commands(1, 1, 1, 33)), 0, append);
+      StorageDriver.Pending append = new StorageDriver.Pending(() -> {});
+      storage.storage().append(List.of(TestEntries.commands(1, 1, 1, 33)), 0, append);
       requireFailure(append, "an append after " + story);
     }
   }
 
-  private void requireFailure(OpenedStorage.Pending pending, String what) {
+  private void requireFailure(StorageDriver.Pending pending, String what) {
     assertNotNull(pending.require(patience(), what).failure(), what + " was reported as durable");
   }
 
@@ -182,13 +183,13 @@ public abstract class StorageConformance extends StorageDeaths {
     for (int before = FIRST; before < ENOUGH; before += STRIDE) {
       boolean struck = true;
       for (int at = 1; struck; at++) {
-        Place place = struck(at, Strike.kill(before));
+        StorageFixture place = struck(at, CrashPoint.kill(before));
         if (place == null) {
           break;
         }
         place.medium().killProcess();
-        DiskMedium medium = (DiskMedium) place.medium();
-        StorageProvider process = medium.process(Strike.kill(at));
+        SimulatedDiskMedium medium = (SimulatedDiskMedium) place.medium();
+        StorageProvider process = medium.process(CrashPoint.kill(at));
         String story = "change " + before + ", then change " + at + " of the recovery";
         struck = !opens(place, process, story);
         assertTrue(at < ENDLESS, "recovery changes the disk without end");
@@ -205,12 +206,12 @@ public abstract class StorageConformance extends StorageDeaths {
   }
 
   /** Opens it, which must be legal; false if it dies in that. */
-  private static boolean opens(Place place, StorageProvider process, String story)
+  private static boolean opens(StorageFixture place, StorageProvider process, String story)
       throws StorageException {
     try {
       place.requireLegal(place.resume(process), story);
       return true;
-    } catch (Killed killed) {
+    } catch (SimulatedCrash killed) {
       return false;
     }
   }
@@ -222,15 +223,15 @@ public abstract class StorageConformance extends StorageDeaths {
     for (int before = FIRST; before < ENOUGH; before += STRIDE) {
       boolean struck = true;
       for (int at = 1; struck; at++) {
-        Place place = struck(at, Strike.kill(before));
+        StorageFixture place = struck(at, CrashPoint.kill(before));
         if (place == null) {
           break;
         }
         place.medium().killProcess();
-        DiskMedium medium = (DiskMedium) place.medium();
+        SimulatedDiskMedium medium = (SimulatedDiskMedium) place.medium();
         String story = "write or force " + at + " of the recovery failed";
         try {
-          place.requireLegal(place.resume(medium.process(Strike.fail(at))), story);
+          place.requireLegal(place.resume(medium.process(CrashPoint.fail(at))), story);
         } catch (StorageException said) {
           refused++;
         }
@@ -248,20 +249,20 @@ public abstract class StorageConformance extends StorageDeaths {
     for (double survival : new double[] {0, 0.5, 1}) {
       boolean struck = true;
       for (int at = 1; struck; at++) {
-        Place place = place(disk(at));
-        DiskMedium medium = (DiskMedium) place.medium();
+        StorageFixture place = place(disk(at));
+        SimulatedDiskMedium medium = (SimulatedDiskMedium) place.medium();
         try {
-          place.bootstrap(medium.process(Strike.kill(at)));
-        } catch (Killed killed) {
+          place.bootstrap(medium.process(CrashPoint.kill(at)));
+        } catch (SimulatedCrash killed) {
           // what is left is looked at below
         }
         struck = medium.current().isStruck();
         assertTrue(at < ENDLESS, "a bootstrap changes the disk without end");
         lose(place, survival);
         StorageProvider next = medium.process();
-        OpenedStorage storage = next.exists() ? place.resume(next) : place.bootstrap(next);
+        StorageDriver storage = next.exists() ? place.resume(next) : place.bootstrap(next);
         place.requireLegal(storage, "a bootstrap that died before change " + at);
-        Place.found(storage.storage());
+        StorageFixture.found(storage.storage());
         requireUsable(place, storage, "a bootstrap that died before change " + at);
       }
     }
@@ -270,17 +271,17 @@ public abstract class StorageConformance extends StorageDeaths {
   /** durability D-e: a lack of room is told and waited out, nothing fails and nothing is lost. */
   @Test
   final void aFullDiskIsToldAndIsNoFailedWrite() throws StorageException {
-    Place place = place(disk(1));
-    DiskMedium medium = (DiskMedium) place.medium();
-    OpenedStorage storage = inTermOne(place);
-    storage.append(Entries.commands(1, 1, 1, LARGE));
+    StorageFixture place = place(disk(1));
+    SimulatedDiskMedium medium = (SimulatedDiskMedium) place.medium();
+    StorageDriver storage = inTermOne(place);
+    storage.append(TestEntries.commands(1, 1, 1, LARGE));
     medium.full(true);
 
-    OpenedStorage.Pending held = null;
+    StorageDriver.Pending held = null;
     while (held == null) {
-      EntryBatch next = Entries.commands(place.model().lastIndex() + 1, 1, 1, LARGE);
-      OpenedStorage.Pending append = storage.beginAppend(next);
-      OpenedStorage.End end = append.poll(storage.lacksRoom() ? 20 : patience().toMillis());
+      EntryBatch next = TestEntries.commands(place.model().lastIndex() + 1, 1, 1, LARGE);
+      StorageDriver.Pending append = storage.beginAppend(next);
+      StorageDriver.End end = append.poll(storage.lacksRoom() ? 20 : patience().toMillis());
       if (end == null) {
         held = append;
       } else {
@@ -295,7 +296,7 @@ public abstract class StorageConformance extends StorageDeaths {
     String waited = "the append that waited for room";
     assertNull(held.require(patience(), waited).failure(), waited);
     assertTrue(!storage.lacksRoom(), "there is room again, and nobody was told of it");
-    storage.append(Entries.commands(place.model().lastIndex() + 1, 1, 1, LARGE));
+    storage.append(TestEntries.commands(place.model().lastIndex() + 1, 1, 1, LARGE));
     lose(place, 0);
     place.recover("a disk that was full for a while");
   }

@@ -35,15 +35,16 @@ abstract class StorageDeaths extends StorageFoundings {
 
   private void dieAfterEachCall(End how) throws StorageException {
     for (int calls = 1; calls <= 6; calls++) {
-      Place place = place();
-      OpenedStorage storage = inTermOne(place);
+      StorageFixture place = place();
+      StorageDriver storage = inTermOne(place);
       for (int call = 1; call <= calls; call++) {
         long next = place.model().lastIndex() + 1;
         if (call % 3 == 0) {
           storage.idle();
         } else {
           storage.append(
-              Entries.commands(next, 1, call, 200 * call), Entries.commands(next + call, 1, 1, 10));
+              TestEntries.commands(next, 1, call, 200 * call),
+              TestEntries.commands(next + call, 1, 1, 10));
         }
       }
       end(place, storage, how);
@@ -58,15 +59,15 @@ abstract class StorageDeaths extends StorageFoundings {
   final void whatWasOverwrittenNeverComesBack() throws StorageException {
     for (End how : endsOf(medium())) {
       for (End again : endsOf(medium())) {
-        Place place = place();
-        OpenedStorage storage = inTermOne(place);
-        storage.append(Entries.commands(1, 1, 8, 60));
+        StorageFixture place = place();
+        StorageDriver storage = inTermOne(place);
+        storage.append(TestEntries.commands(1, 1, 8, 60));
         storage.saveNextTerm(null);
-        storage.append(Entries.commands(4, 2, 1, 60));
+        storage.append(TestEntries.commands(4, 2, 1, 60));
         end(place, storage, how);
         String story = how + " after an overwrite from 4 on";
-        OpenedStorage next = place.recover(story);
-        next.append(Entries.commands(5, 2, 1, 60));
+        StorageDriver next = place.recover(story);
+        next.append(TestEntries.commands(5, 2, 1, 60));
         end(place, next, again);
         place.recover(story + ", one more entry, and " + again);
       }
@@ -77,11 +78,11 @@ abstract class StorageDeaths extends StorageFoundings {
   @Test
   final void aBallotNeverGoesBack() throws StorageException {
     for (End how : endsOf(medium())) {
-      Place place = place();
-      OpenedStorage storage = place.bootstrap();
+      StorageFixture place = place();
+      StorageDriver storage = place.bootstrap();
       Ballot last = Ballot.NONE;
       for (int term = 1; term <= 6; term++) {
-        for (@Nullable Peer vote : new @Nullable Peer[] {null, Place.STRANGER}) {
+        for (@Nullable Peer vote : new @Nullable Peer[] {null, StorageFixture.STRANGER}) {
           last = new Ballot(term, vote);
           storage.save(last);
           end(place, storage, how);
@@ -102,28 +103,28 @@ abstract class StorageDeaths extends StorageFoundings {
   final void whatAStartHasFoundOutlivesAPowerCut() throws StorageException {
     StorageMedium first = place().medium();
     assumeTrue(first.survivesKill() && first.survivesPowerCut(), "the medium survives no death");
-    if (first instanceof DiskMedium) {
-      for (int at = 1; foundOutlives(Strike.kill(at)); at++) {
+    if (first instanceof SimulatedDiskMedium) {
+      for (int at = 1; foundOutlives(CrashPoint.kill(at)); at++) {
         assertTrue(at < 1_000, "appends change the disk without end");
       }
     } else {
-      foundOutlives(Strike.NEVER);
+      foundOutlives(CrashPoint.NEVER);
     }
   }
 
   /** False if that strike is behind the end of the story. */
-  private boolean foundOutlives(Strike strike) throws StorageException {
-    Place place = place();
-    OpenedStorage storage = inTermOne(place);
+  private boolean foundOutlives(CrashPoint strike) throws StorageException {
+    StorageFixture place = place();
+    StorageDriver storage = inTermOne(place);
     boolean struck = true;
     try {
-      if (place.medium() instanceof DiskMedium disk) {
+      if (place.medium() instanceof SimulatedDiskMedium disk) {
         disk.current().arm(strike);
       }
-      storage.append(Entries.commands(1, 1, 4, 300));
-      storage.append(Entries.commands(5, 1, 4, 900));
+      storage.append(TestEntries.commands(1, 1, 4, 300));
+      storage.append(TestEntries.commands(5, 1, 4, 900));
       struck = false;
-    } catch (Killed killed) {
+    } catch (SimulatedCrash killed) {
       // what it has written is in the page cache now, and nowhere else
     }
     place.medium().killProcess();
@@ -137,16 +138,16 @@ abstract class StorageDeaths extends StorageFoundings {
   @Test
   final void aLongLifeEqualsTheModel() throws StorageException {
     for (int seed = 1; seed <= RANDOM_LIVES; seed++) {
-      Place place = place();
+      StorageFixture place = place();
       Prng random = new Prng(seed);
       List<End> ends = endsOf(place.medium());
-      OpenedStorage storage = inTermOne(place);
+      StorageDriver storage = inTermOne(place);
       for (int step = 0; step < STEPS; step++) {
         int what = random.nextInt(20);
         if (what < 10) {
           storage.append(batches(place, storage, random));
         } else if (what < 12) {
-          storage.saveNextTerm(random.nextBoolean() ? Place.SELF : null);
+          storage.saveNextTerm(random.nextBoolean() ? StorageFixture.SELF : null);
         } else if (what < 13) {
           storage.idle();
         } else if (what < 18) {
@@ -161,7 +162,7 @@ abstract class StorageDeaths extends StorageFoundings {
     }
   }
 
-  private static EntryBatch[] batches(Place place, OpenedStorage storage, Prng random) {
+  private static EntryBatch[] batches(StorageFixture place, StorageDriver storage, Prng random) {
     long last = place.model().lastIndex();
     long first = last + 1;
     if (last > 0 && random.nextInt(4) == 0) {
@@ -172,13 +173,13 @@ abstract class StorageDeaths extends StorageFoundings {
     for (int i = 0; i < batches.length; i++) {
       int bytes = random.nextInt(15) == 0 ? random.nextInt(40_000) : random.nextInt(300);
       long term = place.model().ballot().term();
-      batches[i] = Entries.commands(first, term, 1 + random.nextInt(4), bytes);
+      batches[i] = TestEntries.commands(first, term, 1 + random.nextInt(4), bytes);
       first = batches[i].lastIndex() + 1;
     }
     return batches;
   }
 
-  private static void readSomewhere(Place place, OpenedStorage storage, Prng random)
+  private static void readSomewhere(StorageFixture place, StorageDriver storage, Prng random)
       throws StorageException {
     long last = place.model().lastIndex();
     if (last > 0) {
@@ -186,7 +187,7 @@ abstract class StorageDeaths extends StorageFoundings {
       EntryBatch batch = storage.storage().read(first, random.logUniform(1, 50_000));
       assertEquals(
           place.model().log().subList((int) first - 1, (int) first - 1 + batch.count()),
-          Entries.of(batch));
+          TestEntries.of(batch));
     }
   }
 }

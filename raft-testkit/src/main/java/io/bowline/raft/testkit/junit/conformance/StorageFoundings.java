@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * How a storage goes through its founding, and what it knows of starts (identity 1 to 6, 11, 12).
  */
 abstract class StorageFoundings extends StorageRules {
-  private static final Incarnation MET = Place.STRANGER.incarnation();
+  private static final Incarnation MET = StorageFixture.STRANGER.incarnation();
 
   /** How one life of a process ends. */
   enum End {
@@ -44,7 +44,7 @@ abstract class StorageFoundings extends StorageRules {
     return ends;
   }
 
-  static void end(Place place, OpenedStorage storage, End how) {
+  static void end(StorageFixture place, StorageDriver storage, End how) {
     switch (how) {
       case CLOSE -> storage.close();
       case KILL -> place.medium().killProcess();
@@ -55,27 +55,27 @@ abstract class StorageFoundings extends StorageRules {
   /** durability O2. */
   @Test
   final void nothingIsWrittenBeforeTheFoundingIsComplete() throws StorageException {
-    Place place = place();
-    OpenedStorage storage = place.fresh(place.medium().process());
+    StorageFixture place = place();
+    StorageDriver storage = place.fresh(place.medium().process());
     assertEquals(Founding.FRESH, storage.storage().identity().founding());
     refusesWrites(storage.storage());
 
-    storage.storage().saveFounding(Founding.written(Place.record(storage.storage())));
+    storage.storage().saveFounding(Founding.written(StorageFixture.record(storage.storage())));
     refusesWrites(storage.storage());
 
-    storage.storage().saveFounding(Founding.complete(Place.record(storage.storage())));
-    storage.saveNextTerm(Place.SELF);
-    storage.append(Entries.commands(1, 1, 1, 10));
+    storage.storage().saveFounding(Founding.complete(StorageFixture.record(storage.storage())));
+    storage.saveNextTerm(StorageFixture.SELF);
+    storage.append(TestEntries.commands(1, 1, 1, 10));
   }
 
   private static void refusesWrites(RaftStorage storage) {
     assertThrows(
         IllegalStateException.class,
-        () -> storage.saveBallot(new Ballot(1, Place.SELF), failure -> {}),
+        () -> storage.saveBallot(new Ballot(1, StorageFixture.SELF), failure -> {}),
         "a ballot before the founding is complete");
     assertThrows(
         IllegalStateException.class,
-        () -> storage.append(List.of(Entries.commands(1, 1, 1, 10)), 0, failure -> {}),
+        () -> storage.append(List.of(TestEntries.commands(1, 1, 1, 10)), 0, failure -> {}),
         "an entry before the founding is complete");
   }
 
@@ -83,10 +83,10 @@ abstract class StorageFoundings extends StorageRules {
   @Test
   final void theFoundingIsKept() throws StorageException {
     for (End how : endsOf(medium())) {
-      Place place = place();
-      OpenedStorage storage = place.fresh(place.medium().process());
-      Membership record = Place.record(storage.storage());
-      Membership other = record.naming(Place.OTHER, new Incarnation(1, 1));
+      StorageFixture place = place();
+      StorageDriver storage = place.fresh(place.medium().process());
+      Membership record = StorageFixture.record(storage.storage());
+      Membership other = record.naming(StorageFixture.OTHER, new Incarnation(1, 1));
       for (Founding step :
           List.of(Founding.written(other), Founding.written(record), Founding.complete(record))) {
         storage.storage().saveFounding(step);
@@ -106,8 +106,8 @@ abstract class StorageFoundings extends StorageRules {
   @Test
   final void theStartsOfOthersAreRemembered() throws StorageException {
     for (End how : endsOf(medium())) {
-      Place place = place();
-      OpenedStorage storage = place.bootstrap();
+      StorageFixture place = place();
+      StorageDriver storage = place.bootstrap();
       assertEquals(Map.of(), storage.storage().remembered());
       for (StartPair pair : List.of(new StartPair(3, 5), new StartPair(4, -9))) {
         storage.storage().remember(MET, pair, any -> false);
@@ -121,9 +121,9 @@ abstract class StorageFoundings extends StorageRules {
   /** A counter alone proves nothing: a copy that is started twice has a higher one. */
   @Test
   final void eachStartHasANonceThatOnlyItsDirectoryHolds() throws StorageException {
-    Place place = place();
+    StorageFixture place = place();
     List<StartPair> starts = new ArrayList<>();
-    OpenedStorage storage = place.bootstrap();
+    StorageDriver storage = place.bootstrap();
     for (int start = 1; start <= 4; start++) {
       Identity now = storage.storage().identity();
       starts.add(now.current());
@@ -142,13 +142,13 @@ abstract class StorageFoundings extends StorageRules {
   @Test
   final void whatIsFencedTakesNothingAndIsNotOpenedAgain() throws StorageException {
     for (End how : endsOf(medium())) {
-      Place place = place();
-      OpenedStorage storage = inTermOne(place);
+      StorageFixture place = place();
+      StorageDriver storage = inTermOne(place);
 
       storage.storage().fence("n2 remembers a start that this directory does not");
 
-      OpenedStorage.Pending vote = new OpenedStorage.Pending(() -> {});
-      storage.storage().saveBallot(new Ballot(9, Place.SELF), vote);
+      StorageDriver.Pending vote = new StorageDriver.Pending(() -> {});
+      storage.storage().saveBallot(new Ballot(9, StorageFixture.SELF), vote);
       assertNotNull(vote.require(patience(), "a vote of a copy").failure(), "a copy may not vote");
       end(place, storage, how);
       StorageException said = assertThrows(StorageException.class, place::resume);

@@ -43,6 +43,6 @@ public interface StorageMedium extends AutoCloseable {
    * @param place makes the place on the disk as one process sees it; called once for each process
    */
   static StorageMedium onDisk(Function<Disk, StorageProvider> place) {
-    return new DiskMedium(place, 1);
+    return new SimulatedDiskMedium(place, 1);
   }
 }

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.testkit.junit.conformance.Entries.Framed;
+import io.bowline.raft.testkit.junit.conformance.TestEntries.Framed;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +55,7 @@ final class StorageModel {
     List<Framed> after = new ArrayList<>(log);
     int left = entries;
     for (EntryBatch batch : batches) {
-      for (Framed entry : Entries.of(batch)) {
+      for (Framed entry : TestEntries.of(batch)) {
         if (left-- <= 0) {
           return after;
         }

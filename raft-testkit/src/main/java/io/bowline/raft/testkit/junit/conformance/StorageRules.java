@@ -18,7 +18,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.TermRun;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.testkit.junit.conformance.Entries.Framed;
+import io.bowline.raft.testkit.junit.conformance.TestEntries.Framed;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,13 +45,13 @@ abstract class StorageRules {
     return Duration.ofSeconds(10);
   }
 
-  final Place place() {
+  final StorageFixture place() {
     return place(medium());
   }
 
-  final Place place(StorageMedium medium) {
+  final StorageFixture place(StorageMedium medium) {
     media.add(medium);
-    return new Place(medium, patience());
+    return new StorageFixture(medium, patience());
   }
 
   @AfterEach
@@ -60,18 +60,18 @@ abstract class StorageRules {
   }
 
   /** A storage in term 1, in which nodes may write entries. */
-  final OpenedStorage inTermOne(Place place) throws StorageException {
-    OpenedStorage storage = place.bootstrap();
-    storage.saveNextTerm(Place.SELF);
+  final StorageDriver inTermOne(StorageFixture place) throws StorageException {
+    StorageDriver storage = place.bootstrap();
+    storage.saveNextTerm(StorageFixture.SELF);
     return storage;
   }
 
   @Test
   final void aNewStorageIsEmptyAndThereIsNoneBeforeIt() throws StorageException {
-    Place place = place();
+    StorageFixture place = place();
     assertFalse(place.medium().process().exists(), "a storage exists before the bootstrap");
 
-    OpenedStorage storage = place.bootstrap();
+    StorageDriver storage = place.bootstrap();
 
     assertEquals(Ballot.NONE, storage.storage().ballot());
     assertEquals(LogShape.EMPTY, storage.storage().log());
@@ -88,9 +88,9 @@ abstract class StorageRules {
 
   @Test
   final void aSecondBootstrapIsRefusedAndHarmsNothing() throws StorageException {
-    Place place = place();
-    OpenedStorage storage = inTermOne(place);
-    storage.append(Entries.commands(1, 1, 3, 20));
+    StorageFixture place = place();
+    StorageDriver storage = inTermOne(place);
+    storage.append(TestEntries.commands(1, 1, 3, 20));
     storage.close();
 
     assertThrows(StorageException.class, place::bootstrap);
@@ -100,13 +100,13 @@ abstract class StorageRules {
 
   @Test
   final void anotherClusterGroupOrNodeIsRefused() throws StorageException {
-    Place place = place();
+    StorageFixture place = place();
     place.bootstrap().close();
     StorageProvider process = place.medium().process();
 
-    refused(process, ClusterId.of("other"), Place.GROUP, Place.NODE);
-    refused(process, Place.CLUSTER, GroupId.of("other"), Place.NODE);
-    refused(process, Place.CLUSTER, Place.GROUP, Place.OTHER);
+    refused(process, ClusterId.of("other"), StorageFixture.GROUP, StorageFixture.NODE);
+    refused(process, StorageFixture.CLUSTER, GroupId.of("other"), StorageFixture.NODE);
+    refused(process, StorageFixture.CLUSTER, StorageFixture.GROUP, StorageFixture.OTHER);
     place.resume(process).close();
   }
 
@@ -119,9 +119,9 @@ abstract class StorageRules {
 
   @Test
   final void whatIsOpenIsNotOpenedTwice() throws StorageException {
-    Place place = place();
+    StorageFixture place = place();
     StorageProvider process = place.medium().process();
-    OpenedStorage storage = place.bootstrap(process);
+    StorageDriver storage = place.bootstrap(process);
 
     assertThrows(StorageException.class, () -> place.resume(process), "opened twice");
     storage.close();
@@ -130,21 +130,21 @@ abstract class StorageRules {
 
   @Test
   final void theIncarnationStaysAndTheStartCounterGrows() throws StorageException {
-    Place place = place();
-    OpenedStorage storage = place.bootstrap();
+    StorageFixture place = place();
+    StorageDriver storage = place.bootstrap();
     Identity before = storage.storage().identity();
-    assertEquals(Place.CLUSTER, before.cluster());
-    assertEquals(Place.GROUP, before.group());
-    assertEquals(Place.NODE, before.node());
-    assertEquals(Place.INITIAL, before.list());
+    assertEquals(StorageFixture.CLUSTER, before.cluster());
+    assertEquals(StorageFixture.GROUP, before.group());
+    assertEquals(StorageFixture.NODE, before.node());
+    assertEquals(StorageFixture.INITIAL, before.list());
     storage.close();
 
     for (int start = 2; start < 5; start++) {
-      OpenedStorage again = place.resume();
+      StorageDriver again = place.resume();
       Identity now = again.storage().identity();
       again.close();
       assertEquals(before.incarnation(), now.incarnation());
-      assertEquals(Place.INITIAL, now.list());
+      assertEquals(StorageFixture.INITIAL, now.list());
       assertTrue(now.startCounter() > before.startCounter(), before + " came again: " + now);
       before = now;
     }
@@ -152,14 +152,15 @@ abstract class StorageRules {
 
   @Test
   final void entriesAreReadByteForByte() throws StorageException {
-    Place place = place();
-    OpenedStorage storage = inTermOne(place);
+    StorageFixture place = place();
+    StorageDriver storage = inTermOne(place);
     long next = 1;
     for (EntryType type : EntryType.values()) {
-      byte[] payload = Entries.payloadOf(type, next, 1);
-      storage.append(Entries.one(next++, 1, type, payload));
+      byte[] payload = TestEntries.payloadOf(type, next, 1);
+      storage.append(TestEntries.one(next++, 1, type, payload));
     }
-    storage.append(Entries.one(next, 1, EntryType.COMMAND, Entries.payload(next, 1, LARGE)));
+    storage.append(
+        TestEntries.one(next, 1, EntryType.COMMAND, TestEntries.payload(next, 1, LARGE)));
 
     storage.requireModel();
     storage.close();
@@ -168,9 +169,9 @@ abstract class StorageRules {
 
   @Test
   final void aReadGivesOneEntryAtLeastAndNoMoreBytesThanAsked() throws StorageException {
-    OpenedStorage storage = inTermOne(place());
-    storage.append(Entries.commands(1, 1, 5, 100), Entries.commands(6, 1, 5, 200));
-    storage.append(Entries.commands(11, 1, 10, 50));
+    StorageDriver storage = inTermOne(place());
+    storage.append(TestEntries.commands(1, 1, 5, 100), TestEntries.commands(6, 1, 5, 200));
+    storage.append(TestEntries.commands(11, 1, 10, 50));
 
     for (long first = 1; first <= 20; first++) {
       for (long maxBytes : new long[] {1, 139, 140, 141, 500, 1_000, 100_000}) {
@@ -187,61 +188,61 @@ abstract class StorageRules {
 
   @Test
   final void anOverwriteDropsWhatStoodBehindIt() throws StorageException {
-    Place place = place();
-    OpenedStorage storage = inTermOne(place);
-    storage.append(Entries.commands(1, 1, 10, 30));
+    StorageFixture place = place();
+    StorageDriver storage = inTermOne(place);
+    storage.append(TestEntries.commands(1, 1, 10, 30));
     storage.saveNextTerm(null);
 
-    storage.append(Entries.commands(4, 2, 2, 30));
+    storage.append(TestEntries.commands(4, 2, 2, 30));
     storage.requireModel();
     storage.saveNextTerm(null);
-    storage.append(Entries.commands(6, 2, 3, 30), Entries.commands(7, 3, 1, 30));
+    storage.append(TestEntries.commands(6, 2, 3, 30), TestEntries.commands(7, 3, 1, 30));
     storage.requireModel();
     storage.close();
 
-    OpenedStorage again = place.recover("after an overwrite");
+    StorageDriver again = place.recover("after an overwrite");
     again.saveNextTerm(null);
-    again.append(Entries.commands(1, 4, 1, 30));
+    again.append(TestEntries.commands(1, 4, 1, 30));
     again.requireModel();
   }
 
   @Test
   final void eachWriteIsCompletedOnce() throws StorageException {
-    OpenedStorage storage = inTermOne(place());
-    List<OpenedStorage.Pending> told = new ArrayList<>();
+    StorageDriver storage = inTermOne(place());
+    List<StorageDriver.Pending> told = new ArrayList<>();
 
     for (int i = 1; i <= 3; i++) {
-      OpenedStorage.Pending append = new OpenedStorage.Pending(() -> {});
-      storage.storage().append(List.of(Entries.commands(i, 1, 1, 10)), 0, append);
+      StorageDriver.Pending append = new StorageDriver.Pending(() -> {});
+      storage.storage().append(List.of(TestEntries.commands(i, 1, 1, 10)), 0, append);
       requireDone(append);
-      OpenedStorage.Pending sync = new OpenedStorage.Pending(() -> {});
+      StorageDriver.Pending sync = new StorageDriver.Pending(() -> {});
       storage.storage().idle(sync);
       requireDone(sync);
-      OpenedStorage.Pending vote = new OpenedStorage.Pending(() -> {});
-      storage.storage().saveBallot(new Ballot(i, Place.SELF), vote);
+      StorageDriver.Pending vote = new StorageDriver.Pending(() -> {});
+      storage.storage().saveBallot(new Ballot(i, StorageFixture.SELF), vote);
       requireDone(vote);
       told.addAll(List.of(append, sync, vote));
     }
 
     storage.close();
-    for (OpenedStorage.Pending one : told) {
+    for (StorageDriver.Pending one : told) {
       assertNull(one.poll(1), "a write was completed twice");
     }
   }
 
-  private void requireDone(OpenedStorage.Pending pending) {
+  private void requireDone(StorageDriver.Pending pending) {
     assertNull(pending.require(patience(), "a write").failure(), "a write failed on a whole disk");
   }
 
   @Test
   final void theShapeOfTheLogIsTold() throws StorageException {
-    Place place = place();
-    OpenedStorage storage = inTermOne(place);
-    storage.append(Entries.one(1, 1, EntryType.MEMBERSHIP, Place.INITIAL.encode()));
-    storage.append(Entries.commands(2, 1, 4, 10));
+    StorageFixture place = place();
+    StorageDriver storage = inTermOne(place);
+    storage.append(TestEntries.one(1, 1, EntryType.MEMBERSHIP, StorageFixture.INITIAL.encode()));
+    storage.append(TestEntries.commands(2, 1, 4, 10));
     storage.save(new Ballot(4, null));
-    storage.append(Entries.commands(5, 4, 2, 10));
-    EntryBatch last = Entries.one(7, 4, EntryType.MEMBERSHIP, Place.INITIAL.encode());
+    storage.append(TestEntries.commands(5, 4, 2, 10));
+    EntryBatch last = TestEntries.one(7, 4, EntryType.MEMBERSHIP, StorageFixture.INITIAL.encode());
     storage.append(last);
     storage.close();
 
@@ -251,26 +252,26 @@ abstract class StorageRules {
     assertEquals(List.of(new TermRun(1, 1, 4), new TermRun(4, 5, 7)), shape.runs());
     assertEquals(
         List.of(
-            new EntryBatch.MembershipAt(new EntryId(1, 1), Place.INITIAL),
-            new EntryBatch.MembershipAt(new EntryId(7, 4), Place.INITIAL)),
+            new EntryBatch.MembershipAt(new EntryId(1, 1), StorageFixture.INITIAL),
+            new EntryBatch.MembershipAt(new EntryId(7, 4), StorageFixture.INITIAL)),
         shape.memberships());
     assertEquals(last.lastTime(), shape.lastTime());
   }
 
   @Test
   final void termAndVoteAreKept() throws StorageException {
-    Place place = place();
+    StorageFixture place = place();
     place.bootstrap().close();
     for (Ballot ballot :
         List.of(
             new Ballot(1, null),
-            new Ballot(1, Place.SELF),
-            new Ballot(2, Place.STRANGER),
+            new Ballot(1, StorageFixture.SELF),
+            new Ballot(2, StorageFixture.STRANGER),
             new Ballot(1L << 40, null))) {
-      OpenedStorage storage = place.resume();
+      StorageDriver storage = place.resume();
       storage.save(ballot);
       storage.close();
-      OpenedStorage again = place.resume();
+      StorageDriver again = place.resume();
       assertEquals(ballot, again.storage().ballot());
       again.close();
     }
@@ -278,15 +279,15 @@ abstract class StorageRules {
 
   @Test
   final void startingAgainAndAgainFindsTheSame() throws StorageException {
-    Place place = place();
-    OpenedStorage storage = inTermOne(place);
-    storage.append(Entries.commands(1, 1, 6, 100));
-    storage.saveNextTerm(Place.STRANGER);
-    storage.append(Entries.commands(5, 2, 4, 100));
+    StorageFixture place = place();
+    StorageDriver storage = inTermOne(place);
+    storage.append(TestEntries.commands(1, 1, 6, 100));
+    storage.saveNextTerm(StorageFixture.STRANGER);
+    storage.append(TestEntries.commands(5, 2, 4, 100));
     storage.close();
 
     for (int start = 0; start < 6; start++) {
-      OpenedStorage again = place.resume();
+      StorageDriver again = place.resume();
       place.requireLegal(again, "start " + (start + 2) + " without a write between");
       again.close();
     }
@@ -295,8 +296,8 @@ abstract class StorageRules {
   /** The interface lets other threads read while one write is under way. */
   @Test
   final void readsMayRunBesideWrites() throws Exception {
-    OpenedStorage storage = inTermOne(place());
-    storage.append(Entries.commands(1, 1, 1, 500));
+    StorageDriver storage = inTermOne(place());
+    storage.append(TestEntries.commands(1, 1, 1, 500));
     AtomicReference<@Nullable Throwable> problem = new AtomicReference<>();
     CountDownLatch reading = new CountDownLatch(1);
     Thread reader =
@@ -305,7 +306,7 @@ abstract class StorageRules {
     assertTrue(reading.await(30, TimeUnit.SECONDS), "a read hangs");
 
     for (int index = 2; index <= APPENDS_BESIDE_READS; index++) {
-      storage.append(Entries.commands(index, 1, 1, 500));
+      storage.append(TestEntries.commands(index, 1, 1, 500));
     }
 
     reader.join(TimeUnit.SECONDS.toMillis(30));
@@ -318,15 +319,15 @@ abstract class StorageRules {
   }
 
   private static void readWhileItGrows(
-      OpenedStorage storage, CountDownLatch reading, AtomicReference<@Nullable Throwable> problem) {
+      StorageDriver storage, CountDownLatch reading, AtomicReference<@Nullable Throwable> problem) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
     int seen = 1;
     try {
       while (seen < APPENDS_BESIDE_READS) {
         EntryBatch batch = storage.storage().read(Math.max(1, seen - 3), 4_000);
-        for (Framed entry : Entries.of(batch)) {
-          EntryBatch expected = Entries.commands(entry.id().index(), 1, 1, 500);
-          assertEquals(Entries.of(expected).get(0), entry);
+        for (Framed entry : TestEntries.of(batch)) {
+          EntryBatch expected = TestEntries.commands(entry.id().index(), 1, 1, 500);
+          assertEquals(TestEntries.of(expected).get(0), entry);
         }
         assertFalse(batch.isEmpty(), "nothing at " + seen + ", where an entry was read before");
         seen = (int) Math.max(seen, batch.lastIndex());

@@ -45,8 +45,9 @@ public abstract class TransportConformance extends TransportWordRules {
 
   @Test
   final void theWrongClusterIsRefusedAndBothSidesSayWhy() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start(null, "n2", ClusterId.of("elsewhere"), KitHost.MAX_MESSAGE_BYTES).serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 =
+        start(null, "n2", ClusterId.of("elsewhere"), TransportTestHost.MAX_MESSAGE_BYTES).serves();
 
     n1.knows(n2);
     n2.knows();
@@ -56,7 +57,7 @@ public abstract class TransportConformance extends TransportWordRules {
     requireApart(n1, n2);
   }
 
-  private void requireApart(KitHost n1, KitHost n2) {
+  private void requireApart(TransportTestHost n1, TransportTestHost n2) {
     assertFalse(
         await(() -> n1.send(n2, n1.beat(1)) || !n1.connected().isEmpty(), aWhile()),
         "who was refused is connected");
@@ -65,8 +66,8 @@ public abstract class TransportConformance extends TransportWordRules {
 
   @Test
   final void whomTheHandlerRefusesPassesNothingUntilItIsWelcome() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n2.judge = directory -> "a stranger to the group";
 
     n1.knows(n2);
@@ -80,8 +81,8 @@ public abstract class TransportConformance extends TransportWordRules {
 
   @Test
   final void theDialerRefusesAsWell() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.judge = directory -> "a restored copy";
 
     n1.knows(n2);
@@ -94,17 +95,19 @@ public abstract class TransportConformance extends TransportWordRules {
   @Test
   final void whoAnswersInPlaceOfAnotherIsRefused() throws IOException {
     assumeReal();
-    KitHost n1 = start("n1").serves();
-    KitHost n3 = start("n3").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n3 = start("n3").serves();
     NodeId n2 = NodeId.of("n2");
 
-    n1.transport.peers(KitHost.GROUP, Map.of(n2, List.of(n3.transport.address())));
+    n1.transport.peers(TransportTestHost.GROUP, Map.of(n2, List.of(n3.transport.address())));
 
     assertFalse(
         await(
             () ->
                 n1.transport.send(
-                    KitHost.GROUP, new Peer(n2, n3.peer(KitHost.GROUP).incarnation()), n1.beat(1)),
+                    TransportTestHost.GROUP,
+                    new Peer(n2, n3.peer(TransportTestHost.GROUP).incarnation()),
+                    n1.beat(1)),
             aWhile()),
         "a message for n2 was sent to n3");
     assertEquals(List.of(), n3.received());
@@ -116,10 +119,10 @@ public abstract class TransportConformance extends TransportWordRules {
   final void groupsAreKeptApart() throws IOException {
     GroupId second = GroupId.of("second");
     GroupId third = GroupId.of("third");
-    KitHost n1 = start("n1").serves().serves(second, 2).serves(third, 3);
-    KitHost n2 = start("n2").serves().serves(second, 5);
+    TransportTestHost n1 = start("n1").serves().serves(second, 2).serves(third, 3);
+    TransportTestHost n2 = start("n2").serves().serves(second, 5);
     Map<NodeId, List<String>> where = Map.of(n2.id, List.of(n2.transport.address()));
-    for (GroupId group : List.of(KitHost.GROUP, second, third)) {
+    for (GroupId group : List.of(TransportTestHost.GROUP, second, third)) {
       n1.transport.peers(group, where);
     }
     untilOpen(n1, n2);
@@ -127,9 +130,9 @@ public abstract class TransportConformance extends TransportWordRules {
     until("the second group passes", () -> n1.transport.send(second, n2.peer(second), n1.beat(22)));
 
     until("its message arrives", () -> n2.rounds().contains(22L));
-    for (KitHost.Told.Received one : n2.received()) {
+    for (TransportTestHost.Told.Received one : n2.received()) {
       boolean isSecond = one.message() instanceof Message.Heartbeat beat && beat.round() == 22;
-      GroupId group = isSecond ? second : KitHost.GROUP;
+      GroupId group = isSecond ? second : TransportTestHost.GROUP;
       assertEquals(group, one.group(), "of which group it is");
       assertEquals(n1.peer(group), one.from(), "whose it is");
     }
@@ -140,42 +143,44 @@ public abstract class TransportConformance extends TransportWordRules {
 
   @Test
   final void aClosedGroupPassesNothingAndARestartedOneIsConnectedAnew() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2);
     untilOpen(n1, n2);
 
-    int links = n2.told(KitHost.Told.Admitted.class).size();
-    n2.transport.closeGroup(KitHost.GROUP);
-    until("its links are closed", () -> n2.told(KitHost.Told.Closed.class).size() == links);
+    int links = n2.told(TransportTestHost.Told.Admitted.class).size();
+    n2.transport.closeGroup(TransportTestHost.GROUP);
+    until(
+        "its links are closed", () -> n2.told(TransportTestHost.Told.Closed.class).size() == links);
     until("nothing passes", () -> !n1.send(n2, n1.beat(1)));
     int before = n2.received().size();
     assertFalse(
         await(() -> n1.send(n2, n1.beat(2)) || n2.received().size() > before, aWhile()),
         "a group that was closed receives");
-    n2.serves(KitHost.GROUP, 2);
+    n2.serves(TransportTestHost.GROUP, 2);
 
     until("it is connected anew", () -> lastConnected(n1, n2));
     until("and passes", () -> n1.send(n2, n1.beat(3)) && n2.rounds().contains(3L));
   }
 
-  private static boolean lastConnected(KitHost host, KitHost other) {
+  private static boolean lastConnected(TransportTestHost host, TransportTestHost other) {
     List<Peer> all = host.connected();
-    return !all.isEmpty() && all.get(all.size() - 1).equals(other.peer(KitHost.GROUP));
+    return !all.isEmpty() && all.get(all.size() - 1).equals(other.peer(TransportTestHost.GROUP));
   }
 
   @Test
   final void aPeerThatRestartsIsFoundAgain() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost before = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost before = start("n2").serves();
     n1.knows(before);
     untilOpen(n1, before);
     String address = before.transport.address();
     before.close();
     until("it is gone", () -> !n1.send(before, n1.beat(1)));
 
-    KitHost after = start(address, "n2", KitHost.CLUSTER, KitHost.MAX_MESSAGE_BYTES);
-    after.serves(KitHost.GROUP, 2);
+    TransportTestHost after =
+        start(address, "n2", TransportTestHost.CLUSTER, TransportTestHost.MAX_MESSAGE_BYTES);
+    after.serves(TransportTestHost.GROUP, 2);
 
     until("it is connected anew", () -> lastConnected(n1, after));
     until("and passes", () -> n1.send(after, n1.beat(2)) && after.rounds().contains(2L));
@@ -183,8 +188,8 @@ public abstract class TransportConformance extends TransportWordRules {
 
   @Test
   final void nothingIsToldAfterClose() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2);
     untilOpen(n1, n2);
     for (long i = 1; i <= 500; i++) {
@@ -202,8 +207,8 @@ public abstract class TransportConformance extends TransportWordRules {
 
   @Test
   final void aConnectionThatBreaksIsMadeAnew() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     Cable cable = wire(n1, n2);
     untilOpen(n1, n2);
 
@@ -215,13 +220,13 @@ public abstract class TransportConformance extends TransportWordRules {
 
   @Test
   final void controlDoesNotWaitBehindEntries() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     Cable cable = wire(n1, n2);
     untilOpen(n1, n2);
     cable.holdAfter(256 << 10);
 
-    assertTrue(n1.send(n2, append(n1, Entries.commands(1, 1, 1, 900_000))));
+    assertTrue(n1.send(n2, append(n1, TestEntries.commands(1, 1, 1, 900_000))));
 
     until("a heartbeat overtakes", () -> n1.send(n2, n1.beat(7)) && n2.rounds().contains(7L));
     cable.holdAfter(Long.MAX_VALUE);
@@ -229,8 +234,8 @@ public abstract class TransportConformance extends TransportWordRules {
 
   @Test
   final void aSlowPeerBoundsTheQueueAndEachDropIsTold() throws Exception {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     Cable cable = wire(n1, n2);
     untilOpen(n1, n2);
     cable.holdAfter(0);
@@ -256,8 +261,8 @@ public abstract class TransportConformance extends TransportWordRules {
   }
 
   /** True if at last one was dropped. */
-  private boolean fill(KitHost from, KitHost to, List<Long> taken) {
-    EntryBatch chunk = Entries.commands(1, 1, 1, CHUNK);
+  private boolean fill(TransportTestHost from, TransportTestHost to, List<Long> taken) {
+    EntryBatch chunk = TestEntries.commands(1, 1, 1, CHUNK);
     long most = mostBytesThatWait() / CHUNK;
     for (long commit = 1; commit <= most; commit++) {
       Message message = new Message.AppendEntries(from.id, 1, 1, EntryId.ZERO, chunk, commit);
@@ -270,7 +275,7 @@ public abstract class TransportConformance extends TransportWordRules {
   }
 
   /** By commit index, which is what tells them apart here. */
-  private static List<Long> appended(KitHost peer) {
+  private static List<Long> appended(TransportTestHost peer) {
     return peer.appends().stream().map(Message.AppendEntries::commit).toList();
   }
 }

@@ -27,8 +27,8 @@ abstract class TransportIdentityRules extends TransportRules {
 
   @Test
   final void theHandshakeComesBeforeAnythingElse() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2);
     n2.knows(n1);
     untilOpen(n1, n2);
@@ -38,14 +38,14 @@ abstract class TransportIdentityRules extends TransportRules {
     requireHandshake(n2, n1);
   }
 
-  private static void requireHandshake(KitHost host, KitHost other) {
+  private static void requireHandshake(TransportTestHost host, TransportTestHost other) {
     Map<GroupLink, List<Class<?>>> words = new HashMap<>();
     Map<GroupLink, Long> numbers = new HashMap<>();
-    for (KitHost.Told.Said one : host.told(KitHost.Told.Said.class)) {
+    for (TransportTestHost.Told.Said one : host.told(TransportTestHost.Told.Said.class)) {
       GroupLink link = one.link();
       words.computeIfAbsent(link, l -> new ArrayList<>()).add(one.word().getClass());
       assertEquals(other.id, link.peer(), "who said it");
-      assertEquals(KitHost.GROUP, link.group());
+      assertEquals(TransportTestHost.GROUP, link.group());
       long number = numbers.computeIfAbsent(link, l -> one.word().number());
       assertEquals(number, one.word().number(), "each word repeats the number of the hello");
     }
@@ -59,25 +59,31 @@ abstract class TransportIdentityRules extends TransportRules {
                 said,
                 () -> "the words of " + link));
     assertEquals(
-        List.of(other.peer(KitHost.GROUP)), host.connected(), "once, for its entries to the other");
-    assertInstanceOf(KitHost.Told.Admitted.class, firstOfMessages(host), "before all messages");
-    for (KitHost.Told.Received one : host.received()) {
-      assertEquals(other.peer(KitHost.GROUP), one.from(), "the directory that sends");
+        List.of(other.peer(TransportTestHost.GROUP)),
+        host.connected(),
+        "once, for its entries to the other");
+    assertInstanceOf(
+        TransportTestHost.Told.Admitted.class, firstOfMessages(host), "before all messages");
+    for (TransportTestHost.Told.Received one : host.received()) {
+      assertEquals(other.peer(TransportTestHost.GROUP), one.from(), "the directory that sends");
     }
   }
 
   /** The first that was told but for words. */
-  private static KitHost.Told firstOfMessages(KitHost host) {
+  private static TransportTestHost.Told firstOfMessages(TransportTestHost host) {
     return host.told().stream()
-        .filter(t -> t instanceof KitHost.Told.Admitted || t instanceof KitHost.Told.Received)
+        .filter(
+            t ->
+                t instanceof TransportTestHost.Told.Admitted
+                    || t instanceof TransportTestHost.Told.Received)
         .findFirst()
         .orElseThrow();
   }
 
   @Test
   final void nothingPassesBeforeItIsAdmitted() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.admitsAt = GroupWord.Answer.class; // too early: the other side has let nobody in
     n2.admitsAt = null;
 
@@ -94,12 +100,12 @@ abstract class TransportIdentityRules extends TransportRules {
 
   @Test
   final void anAnswerGoesToTheDirectoryThatAsked() throws IOException {
-    KitHost n2 = start("n2").serves();
-    KitHost first = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
+    TransportTestHost first = start("n1").serves();
     first.knows(n2);
     n2.knows(first);
     untilOpen(first, n2);
-    KitHost second = start("n1").serves(KitHost.GROUP, SECOND);
+    TransportTestHost second = start("n1").serves(TransportTestHost.GROUP, SECOND);
     second.knows(n2);
     until("the second is let in", () -> second.send(n2, second.beat(2)));
     until("what it sends is its own", () -> isFrom(n2, 2, second));
@@ -112,10 +118,10 @@ abstract class TransportIdentityRules extends TransportRules {
     assertEquals(List.of(new Message.HeartbeatReply(n2.id, 1, 1, 12)), second.messages());
   }
 
-  private static boolean isFrom(KitHost host, long round, KitHost sender) {
-    for (KitHost.Told.Received one : host.received()) {
+  private static boolean isFrom(TransportTestHost host, long round, TransportTestHost sender) {
+    for (TransportTestHost.Told.Received one : host.received()) {
       if (one.message() instanceof Message.Heartbeat beat && beat.round() == round) {
-        return one.from().equals(sender.peer(KitHost.GROUP));
+        return one.from().equals(sender.peer(TransportTestHost.GROUP));
       }
     }
     return false;
@@ -123,12 +129,12 @@ abstract class TransportIdentityRules extends TransportRules {
 
   @Test
   final void anotherDirectorysHelloDisplacesNothing() throws IOException {
-    KitHost n2 = start("n2").serves();
-    KitHost first = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
+    TransportTestHost first = start("n1").serves();
     first.knows(n2);
     n2.knows(first);
     untilOpen(first, n2);
-    KitHost second = start("n1").serves(KitHost.GROUP, SECOND);
+    TransportTestHost second = start("n1").serves(TransportTestHost.GROUP, SECOND);
     second.knows(n2);
     until("the second is let in", () -> second.send(n2, second.beat(2)));
 
@@ -138,24 +144,26 @@ abstract class TransportIdentityRules extends TransportRules {
     assertTrue(
         n2.send(first, new Message.HeartbeatReply(n2.id, 1, 1, 11)), "the first lost its way");
     until("the first has its answer", () -> !first.messages().isEmpty());
-    assertEquals(List.of(), first.told(KitHost.Told.Closed.class), "the first lost a stream");
+    assertEquals(
+        List.of(), first.told(TransportTestHost.Told.Closed.class), "the first lost a stream");
   }
 
   @Test
   final void aNewerStreamOfADirectoryClosesTheOlder() throws IOException {
-    KitHost n2 = start("n2").serves();
-    KitHost older = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
+    TransportTestHost older = start("n1").serves();
     older.knows(n2);
     n2.knows(older);
     untilOpen(older, n2);
-    KitHost newer = start("n1").serves(); // as after a break that n2 has not seen
+    TransportTestHost newer = start("n1").serves(); // as after a break that n2 has not seen
 
     newer.knows(n2);
 
     until(
         "the older one for entries ends",
         () ->
-            older.told(KitHost.Told.Closed.class).stream().anyMatch(t -> t.link().isForEntries()));
+            older.told(TransportTestHost.Told.Closed.class).stream()
+                .anyMatch(t -> t.link().isForEntries()));
     newer.close();
     until("and dials again", () -> older.connected().size() >= 2);
     until("and passes", () -> older.send(n2, older.beat(9)) && n2.rounds().contains(9L));
@@ -168,20 +176,21 @@ abstract class TransportIdentityRules extends TransportRules {
 
   @Test
   final void aResetEndsThatDirectorysStreamsAndTheyAreDialledAgain() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2);
     untilOpen(n1, n2);
-    Peer other = new Peer(n1.id, KitHost.directory(n1.id, SECOND).incarnation());
-    n2.transport.reset(KitHost.GROUP, other, "what another directory said");
+    Peer other = new Peer(n1.id, TransportTestHost.directory(n1.id, SECOND).incarnation());
+    n2.transport.reset(TransportTestHost.GROUP, other, "what another directory said");
     assertFalse(
-        await(() -> !n1.told(KitHost.Told.Closed.class).isEmpty(), aWhile()),
+        await(() -> !n1.told(TransportTestHost.Told.Closed.class).isEmpty(), aWhile()),
         "the streams of another directory end");
 
-    n2.transport.reset(KitHost.GROUP, n1.peer(KitHost.GROUP), "a term that cannot be");
+    n2.transport.reset(
+        TransportTestHost.GROUP, n1.peer(TransportTestHost.GROUP), "a term that cannot be");
 
-    until("both end", () -> n1.told(KitHost.Told.Closed.class).size() >= 2);
-    until("at both ends", () -> n2.told(KitHost.Told.Closed.class).size() >= 2);
+    until("both end", () -> n1.told(TransportTestHost.Told.Closed.class).size() >= 2);
+    until("at both ends", () -> n2.told(TransportTestHost.Told.Closed.class).size() >= 2);
     until("they are dialled again", () -> n1.connected().size() >= 2);
     until("and pass", () -> n1.send(n2, n1.beat(3)) && n2.rounds().contains(3L));
     until("also entries", () -> n1.send(n2, append(n1, EntryBatch.EMPTY)));
@@ -190,13 +199,13 @@ abstract class TransportIdentityRules extends TransportRules {
 
   @Test
   final void aHelloOfAGroupThatIsServedLaterIsHandedOver() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2");
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2");
     n1.knows(n2);
     until(
         "it is time for a hello",
         () ->
-            n1.told(KitHost.Told.Opened.class).stream()
+            n1.told(TransportTestHost.Told.Opened.class).stream()
                 .anyMatch(one -> !one.link().isForEntries()));
     assertFalse(
         await(() -> n1.send(n2, n1.beat(1)), aWhile()), "a group that is not served passes");
@@ -210,13 +219,14 @@ abstract class TransportIdentityRules extends TransportRules {
   @Test
   final void aPeerIsFoundUnderItsNextAddress() throws IOException {
     assumeReal();
-    KitHost n1 = start("n1").serves();
-    KitHost moved = start("n3").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost moved = start("n3").serves();
     String left = moved.transport.address();
     moved.close();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n2 = start("n2").serves();
 
-    n1.transport.peers(KitHost.GROUP, Map.of(n2.id, List.of(left, n2.transport.address())));
+    n1.transport.peers(
+        TransportTestHost.GROUP, Map.of(n2.id, List.of(left, n2.transport.address())));
 
     untilOpen(n1, n2);
   }

@@ -28,8 +28,8 @@ abstract class TransportRules extends TransportSetting {
 
   @Test
   final void eachKindOfMessageArrivesAsItWasUnderItsSender() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2);
     n2.knows(n1);
     untilOpen(n1, n2);
@@ -63,25 +63,26 @@ abstract class TransportRules extends TransportSetting {
     requireSender(n2, n1.received());
   }
 
-  private static void requireSender(KitHost sender, List<KitHost.Told.Received> received) {
-    for (KitHost.Told.Received one : received) {
-      assertEquals(sender.peer(KitHost.GROUP), one.from());
+  private static void requireSender(
+      TransportTestHost sender, List<TransportTestHost.Told.Received> received) {
+    for (TransportTestHost.Told.Received one : received) {
+      assertEquals(sender.peer(TransportTestHost.GROUP), one.from());
       assertEquals(sender.id, one.message().from());
     }
   }
 
   @Test
   final void entriesArriveByteForByte() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2);
     untilOpen(n1, n2);
     List<EntryBatch> sent = new ArrayList<>();
     for (int bytes : new int[] {0, 1, 7, 512, 70_000, 400_000}) {
-      sent.add(Entries.commands(sent.size() * 2 + 1, 3, 2, bytes));
+      sent.add(TestEntries.commands(sent.size() * 2 + 1, 3, 2, bytes));
     }
-    sent.add(Entries.one(13, 4, EntryType.NO_OP, new byte[0]));
-    sent.add(Entries.one(14, 4, EntryType.MEMBERSHIP, Place.INITIAL.encode()));
+    sent.add(TestEntries.one(13, 4, EntryType.NO_OP, new byte[0]));
+    sent.add(TestEntries.one(14, 4, EntryType.MEMBERSHIP, StorageFixture.INITIAL.encode()));
     EntryBatch joined = EntryBatch.join(List.of(sent.get(6), sent.get(7)));
     sent.add(joined);
 
@@ -91,48 +92,48 @@ abstract class TransportRules extends TransportSetting {
     }
   }
 
-  private static boolean holds(KitHost peer, EntryBatch batch) {
+  private static boolean holds(TransportTestHost peer, EntryBatch batch) {
     for (EntryBatch found : batches(peer)) {
       if (found.count() == batch.count()
           && found.firstIndex() == batch.firstIndex()
           && found.byteLength() == batch.byteLength()) {
-        assertEquals(Entries.bytes(batch), Entries.bytes(found), "the bytes of " + batch);
+        assertEquals(TestEntries.bytes(batch), TestEntries.bytes(found), "the bytes of " + batch);
         return true;
       }
     }
     return false;
   }
 
-  private static List<EntryBatch> batches(KitHost peer) {
+  private static List<EntryBatch> batches(TransportTestHost peer) {
     return peer.appends().stream().map(Message.AppendEntries::entries).toList();
   }
 
-  private static List<Long> firstIndexes(KitHost peer) {
+  private static List<Long> firstIndexes(TransportTestHost peer) {
     return batches(peer).stream().map(EntryBatch::firstIndex).toList();
   }
 
   /** What a host joins in one message is its own limit; one frame is taken by everybody. */
   @Test
   final void aFrameIsTakenWhateverThePeersBatches() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start(null, "n2", KitHost.CLUSTER, 64 << 10).serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start(null, "n2", TransportTestHost.CLUSTER, 64 << 10).serves();
     n1.knows(n2);
     untilOpen(n1, n2);
     int connections = n1.connected().size();
-    EntryBatch large = Entries.commands(1, 1, 1, 5 << 20);
+    EntryBatch large = TestEntries.commands(1, 1, 1, 5 << 20);
 
     assertTrue(n1.send(n2, append(n1, large)), "one frame over the peer's limit was dropped");
 
     until("it arrives", () -> holds(n2, large));
-    assertTrue(n1.send(n2, append(n1, Entries.commands(2, 1, 1, 10))));
+    assertTrue(n1.send(n2, append(n1, TestEntries.commands(2, 1, 1, 10))));
     until("the next one arrives", () -> firstIndexes(n2).contains(2L));
     assertEquals(connections, n1.connected().size(), "a large frame breaks the connection");
   }
 
   @Test
   final void messagesOfAConnectionArriveInOrderAndOnce() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2);
     untilOpen(n1, n2);
     List<Long> beats = new ArrayList<>();
@@ -142,7 +143,7 @@ abstract class TransportRules extends TransportSetting {
       if (n1.send(n2, n1.beat(i))) {
         beats.add(i);
       }
-      if (i <= APPENDS && n1.send(n2, append(n1, Entries.commands(i, 1, 1, 100)))) {
+      if (i <= APPENDS && n1.send(n2, append(n1, TestEntries.commands(i, 1, 1, 100)))) {
         appends.add(i);
       }
     }
@@ -154,15 +155,15 @@ abstract class TransportRules extends TransportSetting {
   }
 
   /** Without round 0, by which it was opened: more than one of it may be on its way. */
-  private static List<Long> counted(KitHost peer) {
+  private static List<Long> counted(TransportTestHost peer) {
     return peer.rounds().stream().filter(round -> round > 0).toList();
   }
 
   @Test
   final void threadsMaySendAtTheSameTime() throws IOException, InterruptedException {
     assumeReal();
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2);
     untilOpen(n1, n2);
     Queue<Long> sent = new ConcurrentLinkedQueue<>();
@@ -188,7 +189,8 @@ abstract class TransportRules extends TransportSetting {
     }
   }
 
-  private static void sendFrom(long base, KitHost from, KitHost to, Queue<Long> sent) {
+  private static void sendFrom(
+      long base, TransportTestHost from, TransportTestHost to, Queue<Long> sent) {
     for (long i = 1; i <= BEATS_OF_EACH; i++) {
       if (from.send(to, from.beat(base + i))) {
         sent.add(base + i);
@@ -198,8 +200,8 @@ abstract class TransportRules extends TransportSetting {
 
   @Test
   final void aHandlerMayAnswerFromWithinItsCall() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2);
     n2.knows(n1);
     untilOpen(n1, n2);
@@ -219,8 +221,8 @@ abstract class TransportRules extends TransportSetting {
   @Test
   final void repliesTakeTheConnectionOnWhichThePeerAsks() throws IOException {
     assumeReal();
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2); // and n2 knows nobody
     untilOpen(n1, n2);
 
@@ -231,8 +233,8 @@ abstract class TransportRules extends TransportSetting {
 
   @Test
   final void nothingIsSentToWhomTheHostDoesNotKnow() throws IOException {
-    KitHost n1 = start("n1").serves();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = start("n1").serves();
+    TransportTestHost n2 = start("n2").serves();
     assertFalse(n1.send(n2, n1.beat(1)), "sent to a peer of which nothing was said");
     n1.knows(n2);
     untilOpen(n1, n2);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 abstract class TransportSetting {
   private static final long POLL_NANOS = 2_000_000;
 
-  private final List<KitHost> peers = new ArrayList<>();
+  private final List<TransportTestHost> peers = new ArrayList<>();
   private final List<Cable> cables = new ArrayList<>();
 
   /**
@@ -92,7 +92,7 @@ abstract class TransportSetting {
 
   @AfterEach
   final void closeAll() throws IOException {
-    for (KitHost peer : peers) {
+    for (TransportTestHost peer : peers) {
       peer.close();
     }
     for (Cable cable : cables) {
@@ -104,31 +104,33 @@ abstract class TransportSetting {
     assertTrue(await(condition, patience()), () -> "within " + patience() + ": " + what);
   }
 
-  final KitHost start(String name) throws IOException {
-    return start(null, name, KitHost.CLUSTER, KitHost.MAX_MESSAGE_BYTES);
+  final TransportTestHost start(String name) throws IOException {
+    return start(null, name, TransportTestHost.CLUSTER, TransportTestHost.MAX_MESSAGE_BYTES);
   }
 
-  final KitHost start(@Nullable String address, String name, ClusterId cluster, int maxMessageBytes)
+  final TransportTestHost start(
+      @Nullable String address, String name, ClusterId cluster, int maxMessageBytes)
       throws IOException {
-    KitHost peer = KitHost.start(create(address), name, cluster, maxMessageBytes);
+    TransportTestHost peer =
+        TransportTestHost.start(create(address), name, cluster, maxMessageBytes);
     peers.add(peer);
     return peer;
   }
 
   /** Messages pass from one to the other, in both kinds of connection. */
-  final void untilOpen(KitHost from, KitHost to) {
+  final void untilOpen(TransportTestHost from, TransportTestHost to) {
     until(
         from.id + " reaches " + to.id,
         () -> from.send(to, from.beat(0)) && from.send(to, append(from, EntryBatch.EMPTY)));
     until("what was sent arrives", () -> to.rounds().contains(0L) && hasAppend(to));
   }
 
-  private static boolean hasAppend(KitHost peer) {
+  private static boolean hasAppend(TransportTestHost peer) {
     return peer.messages().stream().anyMatch(Message.AppendEntries.class::isInstance);
   }
 
   /** Brings those entries, behind an entry that would stand before them. */
-  static Message append(KitHost from, EntryBatch entries) {
+  static Message append(TransportTestHost from, EntryBatch entries) {
     if (entries.isEmpty()) {
       return new Message.AppendEntries(from.id, 1, 1, EntryId.ZERO, entries, 0);
     }
@@ -138,14 +140,14 @@ abstract class TransportSetting {
   }
 
   /** Two hosts, of which the first dials the second through a cable. */
-  final Cable wire(KitHost from, KitHost to) throws IOException {
+  final Cable wire(TransportTestHost from, TransportTestHost to) throws IOException {
     Cable cable = cable(to.transport.address());
     assumeTrue(cable != null, "no cable can be laid between these transports");
     if (cable == null) {
       throw new AssertionError("not assumed");
     }
     cables.add(cable);
-    from.transport.peers(KitHost.GROUP, Map.of(to.id, List.of(cable.address())));
+    from.transport.peers(TransportTestHost.GROUP, Map.of(to.id, List.of(cable.address())));
     return cable;
   }
 

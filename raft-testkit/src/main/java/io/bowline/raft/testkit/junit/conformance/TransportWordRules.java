@@ -16,20 +16,20 @@ import org.junit.jupiter.api.Test;
 abstract class TransportWordRules extends TransportIdentityRules {
   @Test
   final void aWordNeedsNoHandshakeAndNamesItsSpeaker() throws IOException {
-    KitHost n1 = speaker();
-    KitHost n2 = start("n2");
+    TransportTestHost n1 = speaker();
+    TransportTestHost n2 = start("n2");
     n1.knows(n2);
 
     untilHeard(n1, n2, word(100));
 
-    n2.told(KitHost.Told.Heard.class)
+    n2.told(TransportTestHost.Told.Heard.class)
         .forEach(one -> assertEquals(n1.id, one.from(), "whose it is"));
   }
 
   @Test
   final void aWordForNoPeerIsDropped() throws IOException {
-    KitHost n1 = speaker();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = speaker();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2);
     untilHeard(n1, n2, word(1));
 
@@ -38,8 +38,8 @@ abstract class TransportWordRules extends TransportIdentityRules {
 
   @Test
   final void theLongestWordPasses() throws IOException {
-    KitHost n1 = speaker();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = speaker();
+    TransportTestHost n2 = start("n2").serves();
     n1.knows(n2);
 
     untilHeard(n1, n2, word(Transport.MAX_WORD_BYTES));
@@ -47,29 +47,31 @@ abstract class TransportWordRules extends TransportIdentityRules {
 
   @Test
   final void aWordDoesNotWaitBehindEntries() throws IOException {
-    KitHost n1 = speaker();
-    KitHost n2 = start("n2").serves();
+    TransportTestHost n1 = speaker();
+    TransportTestHost n2 = start("n2").serves();
     Cable cable = wire(n1, n2);
     untilOpen(n1, n2);
     cable.holdAfter(256 << 10);
-    assertTrue(n1.send(n2, append(n1, Entries.commands(1, 1, 1, 900_000))));
+    assertTrue(n1.send(n2, append(n1, TestEntries.commands(1, 1, 1, 900_000))));
 
     untilHeard(n1, n2, word(100));
 
     cable.holdAfter(Long.MAX_VALUE);
   }
 
-  private KitHost speaker() throws IOException {
-    KitHost n1 = start("n1").serves();
+  private TransportTestHost speaker() throws IOException {
+    TransportTestHost n1 = start("n1").serves();
     assumeTrue(n1.transport.supportsHostMessages(), "it carries no words");
     return n1;
   }
 
-  private void untilHeard(KitHost from, KitHost to, Payload word) {
+  private void untilHeard(TransportTestHost from, TransportTestHost to, Payload word) {
     until("a word is taken", () -> from.transport.sendHostMessage(to.id, word));
     until(
         "it arrives as it was said",
-        () -> to.told(KitHost.Told.Heard.class).stream().anyMatch(one -> one.word().equals(word)));
+        () ->
+            to.told(TransportTestHost.Told.Heard.class).stream()
+                .anyMatch(one -> one.word().equals(word)));
   }
 
   private static Payload word(int length) {

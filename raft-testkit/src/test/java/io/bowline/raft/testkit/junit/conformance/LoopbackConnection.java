@@ -91,7 +91,7 @@ final class LoopbackConnection {
   }
 
   void tell(Word word) {
-    out.add(new Item(KitHost.GROUP, word, HEADER_BYTES + word.bytes().length()));
+    out.add(new Item(TransportTestHost.GROUP, word, HEADER_BYTES + word.bytes().length()));
   }
 
   /** Sends, or drops: what is large waits only behind nothing. */

@@ -260,7 +260,7 @@ class LoopbackTransport implements Transport {
       } else if (content instanceof Message message) {
         Peer from = link.admitted();
         if (from == null && !gates()) {
-          from = new Peer(link.peer(), KitHost.directory(link.peer(), 1).incarnation());
+          from = new Peer(link.peer(), TransportTestHost.directory(link.peer(), 1).incarnation());
         }
         if (from != null) {
           deliver(group, from, message);

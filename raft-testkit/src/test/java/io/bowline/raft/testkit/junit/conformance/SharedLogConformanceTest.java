@@ -44,8 +44,8 @@ class SharedLogConformanceTest extends StorageConformance {
     private SharedLog log() throws StorageException {
       return SharedLog.open(
           DIRECTORY,
-          Place.CLUSTER,
-          Place.NODE,
+          StorageFixture.CLUSTER,
+          StorageFixture.NODE,
           StorageOptions.defaults().withSegmentBytes(64 << 10),
           new SharedLog.World(disk, Runnable::run, Runnable::run, random));
     }
@@ -60,14 +60,14 @@ class SharedLogConformanceTest extends StorageConformance {
         throw StorageException.of("the identity", e);
       }
       try (SharedLog log = log()) {
-        return log.place(Place.GROUP).exists();
+        return log.place(StorageFixture.GROUP).exists();
       }
     }
 
     @Override
     public Identity owner() throws StorageException {
       try (SharedLog log = log()) {
-        return log.place(Place.GROUP).owner();
+        return log.place(StorageFixture.GROUP).owner();
       }
     }
 
@@ -94,7 +94,7 @@ class SharedLogConformanceTest extends StorageConformance {
     private RaftStorage open(Opening opening) throws StorageException {
       SharedLog log = log();
       try {
-        return closing(opening.open(log.place(Place.GROUP)), log);
+        return closing(opening.open(log.place(StorageFixture.GROUP)), log);
       } catch (StorageException e) {
         log.close();
         throw e;

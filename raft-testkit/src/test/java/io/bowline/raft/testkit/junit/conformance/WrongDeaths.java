@@ -51,8 +51,13 @@ final class WrongDeaths {
       try {
         NonDurableMemoryStorage next = new NonDurableMemoryStorage();
         RaftStorage storage =
-            next.bootstrap(Place.CLUSTER, Place.GROUP, Place.NODE, Place.INITIAL, new Prng(1));
-        Place.found(storage);
+            next.bootstrap(
+                StorageFixture.CLUSTER,
+                StorageFixture.GROUP,
+                StorageFixture.NODE,
+                StorageFixture.INITIAL,
+                new Prng(1));
+        StorageFixture.found(storage);
         storage.saveBallot(ballot, failure -> {});
         storage.append(log, 0, failure -> {});
         storage.close();
@@ -78,7 +83,8 @@ final class WrongDeaths {
 
     RaftStorage open() {
       try {
-        return memory.resume(Place.CLUSTER, Place.GROUP, Place.NODE, new Prng(1));
+        return memory.resume(
+            StorageFixture.CLUSTER, StorageFixture.GROUP, StorageFixture.NODE, new Prng(1));
       } catch (StorageException e) {
         throw new AssertionError(e);
       }
@@ -240,7 +246,8 @@ final class WrongDeaths {
         RaftStorage storage = open();
         List<EntryBatch> all = entries(storage);
         EntryBatch last = all.remove(all.size() - 1);
-        all.add(Entries.one(last.lastIndex(), last.last().term(), EntryType.NO_OP, new byte[0]));
+        all.add(
+            TestEntries.one(last.lastIndex(), last.last().term(), EntryType.NO_OP, new byte[0]));
         rebuild(all, storage.ballot());
         cached = false;
       }

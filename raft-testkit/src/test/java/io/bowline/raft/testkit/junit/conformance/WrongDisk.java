@@ -136,8 +136,9 @@ final class WrongDisk {
         return EntryBatch.EMPTY;
       }
       EntryBatch cut = underWay.get(0);
-      byte[] some = Entries.payload(cut.firstIndex(), cut.last().term(), 7);
-      EntryBatch found = Entries.one(cut.firstIndex(), cut.last().term(), EntryType.COMMAND, some);
+      byte[] some = TestEntries.payload(cut.firstIndex(), cut.last().term(), 7);
+      EntryBatch found =
+          TestEntries.one(cut.firstIndex(), cut.last().term(), EntryType.COMMAND, some);
       super.append(List.of(found), 0, failure -> {});
       return found;
     }

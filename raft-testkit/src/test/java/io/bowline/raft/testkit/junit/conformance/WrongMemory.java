@@ -122,7 +122,7 @@ final class WrongMemory {
             throws StorageException {
           return place.exists()
               ? super.resume(cluster, group, node, random)
-              : bootstrap(cluster, group, node, Place.INITIAL, random);
+              : bootstrap(cluster, group, node, StorageFixture.INITIAL, random);
         }
       };
     }
@@ -158,7 +158,8 @@ final class WrongMemory {
         public RaftStorage resume(
             ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
             throws StorageException {
-          return super.resume(Place.CLUSTER, Place.GROUP, Place.NODE, random);
+          return super.resume(
+              StorageFixture.CLUSTER, StorageFixture.GROUP, StorageFixture.NODE, random);
         }
       };
     }
@@ -286,7 +287,8 @@ final class WrongMemory {
         public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
           EntryBatch whole = super.read(firstIndex, maxBytes);
           return whole.count() == 1 && whole.byteLength() > 100_000
-              ? Entries.one(firstIndex, whole.last().term(), EntryType.COMMAND, new byte[65_536])
+              ? TestEntries.one(
+                  firstIndex, whole.last().term(), EntryType.COMMAND, new byte[65_536])
               : whole;
         }
       };
@@ -385,7 +387,7 @@ final class WrongMemory {
       long last = storage.log().last().index();
       if (last > 0 && ++idleStarts == 4) {
         EntryBatch other =
-            Entries.one(last, storage.log().last().term(), EntryType.NO_OP, new byte[0]);
+            TestEntries.one(last, storage.log().last().term(), EntryType.NO_OP, new byte[0]);
         storage.append(List.of(other), 0, failure -> {});
       }
       return new ForwardingStorage(storage) {

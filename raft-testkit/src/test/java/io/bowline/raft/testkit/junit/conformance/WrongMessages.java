@@ -49,7 +49,7 @@ final class WrongMessages {
             EntryBatch.join(
                 List.of(
                     entries.range(entries.firstIndex(), entries.firstIndex()),
-                    Entries.one(
+                    TestEntries.one(
                         entries.lastIndex(),
                         entries.last().term(),
                         EntryType.COMMAND,
@@ -197,7 +197,7 @@ final class WrongMessages {
             LockSupport.parkNanos(5_000_000);
             Peer peer = new Peer(NodeId.of("n1"), new Incarnation(1, 1));
             Message late = new Message.PreVoteReply(peer.id(), 1, true);
-            handler().received(KitHost.GROUP, peer, late);
+            handler().received(TransportTestHost.GROUP, peer, late);
           });
     }
   }

@@ -157,7 +157,9 @@ final class WrongStreams {
     @Override
     public void reset(GroupId group, Peer peer, String reason) {
       super.reset(
-          group, new Peer(peer.id(), KitHost.directory(peer.id(), 1).incarnation()), reason);
+          group,
+          new Peer(peer.id(), TransportTestHost.directory(peer.id(), 1).incarnation()),
+          reason);
     }
   }
 

@@ -1,0 +1,59 @@
+package io.bowline.raft;
+
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.runtime.apply.Applier;
+import java.util.List;
+
+/** The committed commands of a node, decoded as they are asked for. */
+final class DecodingCommittedBatch<C, R> implements CommittedBatch<C, R> {
+  private final Applier.Commands cursor;
+  private final Codec<C> commands;
+
+  DecodingCommittedBatch(Applier.Commands cursor, Codec<C> commands) {
+    this.cursor = cursor;
+    this.commands = commands;
+  }
+
+  @Override
+  public boolean next() {
+    return cursor.next();
+  }
+
+  @Override
+  public long index() {
+    return cursor.index();
+  }
+
+  @Override
+  public long timeNanos() {
+    return cursor.timeNanos();
+  }
+
+  @Override
+  public int applicationLevel() {
+    return cursor.applicationLevel();
+  }
+
+  @Override
+  public C command() {
+    cursor.decoding(true);
+    C command = commands.decode(cursor.command());
+    cursor.decoding(false);
+    return command;
+  }
+
+  @Override
+  public void reply(R reply) {
+    if (reply == null) {
+      throw new IllegalStateException(
+          "the reply at index " + index() + " is null: reply something");
+    }
+    cursor.reply(reply);
+  }
+
+  @Override
+  public List<StateRecord> records() {
+    return cursor.records();
+  }
+}

@@ -1,0 +1,162 @@
+package io.bowline.raft;
+
+import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.multigroup.HostMessage;
+import io.bowline.raft.multigroup.LeaderBalanceAgent;
+import io.bowline.raft.multigroup.LeaderReport;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The groups that a host leads, as the balancer sees and moves them. */
+final class HostLeaderships implements LeaderBalanceAgent.Groups {
+  /** One look at a group; as long as that rest of that node lasts, another would show the same. */
+  private record Look(
+      RaftNode<?, ?> node, long rest, long commitIndex, long atNanos, LeaderReport led) {}
+
+  private final RaftHost host;
+  private volatile Map<GroupId, Look> before = Map.of();
+
+  HostLeaderships(RaftHost host) {
+    this.host = host;
+  }
+
+  @Override
+  public Set<NodeId> hosts() {
+    return host.nodes.hosts();
+  }
+
+  @Override
+  public void report(Consumer<List<LeaderReport>> receiver) {
+    Map<GroupId, Look> next = new TreeMap<>();
+    List<RaftNode<?, ?>> changed = new ArrayList<>();
+    long now = host.environment().nanoTime();
+    for (RaftNode<?, ?> node : host.groups().values()) {
+      Look last = before.get(node.group());
+      if (last != null
+          && last.node().equals(node)
+          && last.rest() != 0
+          && last.rest() == node.runtime().observer().quiescencePeriod()
+          && last.led().load() == 0) {
+        next.put(node.group(), new Look(node, last.rest(), last.commitIndex(), now, last.led()));
+      } else if (node.isLeader()) {
+        changed.add(node);
+      }
+    }
+    look(changed.iterator(), next, receiver);
+  }
+
+  /** One after the other, so that no call waits behind all of them. */
+  private void look(
+      Iterator<RaftNode<?, ?>> left,
+      Map<GroupId, Look> next,
+      Consumer<List<LeaderReport>> receiver) {
+    if (!left.hasNext()) {
+      before = next;
+      receiver.accept(next.values().stream().map(Look::led).toList());
+      return;
+    }
+    RaftNode<?, ?> node = left.next();
+    node.runtime()
+        .statusOnRaftStage(
+            core -> {
+              if (core.role() == NodeRole.LEADER) {
+                long now = host.environment().nanoTime();
+                LeaderReport led =
+                    new LeaderReport(
+                        node.group(),
+                        host.node(),
+                        core.term(),
+                        load(before.get(node.group()), core, now),
+                        successors(node, core));
+                next.put(
+                    node.group(),
+                    new Look(
+                        node,
+                        node.runtime().observer().quiescencePeriod(),
+                        core.commitIndex(),
+                        now,
+                        led));
+              }
+              look(left, next, receiver);
+            });
+  }
+
+  private static int load(@Nullable Look last, CoreStatus core, long now) {
+    return last == null || last.led().term() != core.term()
+        ? 0
+        : (int)
+            (Math.max(0, core.commitIndex() - last.commitIndex())
+                * 1e9
+                / Math.max(1, now - last.atNanos()));
+  }
+
+  /** One with a lower priority would yield again (protocol 29). */
+  private List<NodeId> successors(RaftNode<?, ?> node, CoreStatus core) {
+    Membership members = core.effective();
+    Member self = members.member(host.node());
+    if (self == null
+        || node.runtime().adminRequests().isChangingMembers()
+        || members.isJoint()
+        || core.membershipIndex() > core.commitIndex()) {
+      return List.of();
+    }
+    List<NodeId> successors = new ArrayList<>();
+    for (CoreStatus.Replication peer : core.peers()) {
+      Member other = members.member(peer.to());
+      if (other != null
+          && other.role().votes()
+          && other.priority() >= self.priority()
+          && isWell(node, peer)) {
+        successors.add(other.id());
+      }
+    }
+    return successors;
+  }
+
+  private boolean isWell(RaftNode<?, ?> node, CoreStatus.Replication peer) {
+    CoreStatus.Condition said = peer.condition();
+    return said != null
+        && !said.full()
+        && !said.stateLost()
+        && peer.state().equals("replicate")
+        && host.environment().nanoTime() - said.heardNanos()
+            < node.config.electionTimeout().toNanos();
+  }
+
+  @Override
+  public void handOver(HostMessage.Move move, LongConsumer receiver) {
+    RaftNode<?, ?> node = host.groups.get(move.group());
+    if (node == null) {
+      receiver.accept(0);
+      return;
+    }
+    node.runtime()
+        .statusOnRaftStage(
+            core -> {
+              if (core.term() == move.term() && successors(node, core).contains(move.to())) {
+                node.runtime()
+                    .adminRequests()
+                    .transferLeadership(
+                        move.to(),
+                        outcome ->
+                            receiver.accept(
+                                outcome instanceof TransferOutcome.Done done ? done.term() : 0));
+              } else {
+                receiver.accept(0);
+              }
+            });
+  }
+}

@@ -1,0 +1,117 @@
+package io.bowline.raft;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
+
+/**
+ * Opens many groups side by side, no faster than they find their leaders: where all began at once,
+ * their heartbeats would come late behind one another, and they would elect again and again.
+ */
+final class PacedGroupOpener {
+  private static final long LOOK_NANOS = 20_000_000L;
+
+  private static final int AT_ONCE = 8;
+
+  /** So many may be without a leader. */
+  private static final int MOST_ELECTING = 32;
+
+  private final RaftHost host;
+  private final Function<GroupId, CompletableFuture<String>> opening;
+  private final IntConsumer progress;
+  private final Map<GroupId, CompletableFuture<String>> problems = new TreeMap<>();
+  private final AtomicInteger ended = new AtomicInteger();
+
+  // Guarded by this.
+  private final Deque<GroupId> waiting;
+  private final StartupElectionTracker unsettled;
+  private int begun;
+
+  /** {@code opening} ends with the problem, which is empty if there is none. */
+  PacedGroupOpener(
+      RaftHost host,
+      Collection<GroupId> groups,
+      Function<GroupId, CompletableFuture<String>> opening,
+      IntConsumer progress) {
+    this.host = host;
+    this.opening = opening;
+    this.progress = progress;
+    this.unsettled =
+        new StartupElectionTracker(
+            this::hasLeader, this::reachesQuorum, host.environment().nanoTime());
+    this.waiting = new ArrayDeque<>(groups);
+    groups.forEach(group -> problems.put(group, new CompletableFuture<>()));
+  }
+
+  CompletableFuture<GroupsOutcome<GroupId>> begin() {
+    tick();
+    return GroupsOutcome.of(problems, host.environment().executor(NodeEnvironment.Stage.CALLBACK));
+  }
+
+  private synchronized void tick() {
+    long now = host.environment().nanoTime();
+    int electing = unsettled.electing(now);
+    while (!waiting.isEmpty() && begun - ended.get() < AT_ONCE && electing < MOST_ELECTING) {
+      GroupId group = waiting.remove();
+      begun++;
+      electing++;
+      unsettled.add(group, now);
+      var unused = opening.apply(group).thenAccept(problem -> end(group, problem));
+    }
+    if (!waiting.isEmpty()) {
+      Runnable unused = host.environment().schedule(now + LOOK_NANOS, this::tick);
+    }
+  }
+
+  private boolean hasLeader(GroupId group) {
+    RaftNode<?, ?> node = host.groups.get(group);
+    return node != null && node.leader() != null;
+  }
+
+  private boolean reachesQuorum(GroupId group) {
+    RaftNode<?, ?> node = host.groups.get(group);
+    if (node == null) {
+      return false;
+    }
+    List<Member> voters =
+        node.runtime().membership().members().stream().filter(one -> one.role().votes()).toList();
+    return 2 * voters.stream().filter(one -> answers(one.id(), node)).count() > voters.size();
+  }
+
+  /** Whether that host does, with or without the group. */
+  private boolean answers(NodeId other, RaftNode<?, ?> asker) {
+    try {
+      return other.equals(host.node()) || host.transport().isAnsweredBy(other);
+    } catch (RuntimeException | Error e) {
+      asker.runtime().threw("the transport", e);
+      return false;
+    }
+  }
+
+  private void end(GroupId group, String problem) {
+    try {
+      progress.accept(ended.incrementAndGet());
+    } finally {
+      Objects.requireNonNull(problems.get(group)).complete(problem);
+    }
+  }
+
+  /** The host closes, and its timers end. */
+  synchronized void stop() {
+    waiting.forEach(
+        group -> Objects.requireNonNull(problems.get(group)).complete("the host was closed"));
+    waiting.clear();
+  }
+}

@@ -1,0 +1,47 @@
+package io.bowline.raft;
+
+import io.bowline.raft.core.CoreConfig;
+import io.bowline.raft.runtime.exec.RuntimeConfig;
+import io.bowline.raft.storage.Identity;
+
+/** An embedder's {@link RaftConfig} in the nanoseconds and bytes of core and runtime. */
+final class RaftConfigConverter {
+  private static final long IDLE_NANOS = 100_000_000L;
+  private static final int MAX_MAILBOX_MESSAGES = 1 << 14;
+
+  private RaftConfigConverter() {}
+
+  static CoreConfig ofCore(RaftConfig config, Identity own, long restAfterNanos) {
+    return new CoreConfig(
+        own.node(),
+        own.incarnation(),
+        config.heartbeatInterval().toNanos(),
+        config.electionTimeout().toNanos(),
+        config.maxInflightBytes(),
+        config.maxInflightMessages(),
+        config.maxBatchBytes(),
+        config.maxUncommittedBytes(),
+        config.maxWaitingReads(),
+        config.preVote(),
+        config.checkQuorum(),
+        restAfterNanos);
+  }
+
+  static RuntimeConfig ofRuntime(RaftConfig config, SnapshotConfig snapshots) {
+    return new RuntimeConfig(
+        config.maxMailboxItems(),
+        MAX_MAILBOX_MESSAGES,
+        Math.max(config.maxUncommittedBytes(), 2 * config.maxInflightBytes()),
+        config.maxPendingProposals(),
+        config.maxUncommittedBytes(),
+        config.maxWaitingReads(),
+        config.proposalTimeout().toNanos(),
+        config.tailCacheBytes(),
+        config.maxBatchBytes(),
+        snapshots.everyLogBytes(),
+        snapshots.bytesPerSecond(),
+        snapshots.maxPinnedLogBytes(),
+        snapshots.compression(),
+        IDLE_NANOS);
+  }
+}

@@ -1,0 +1,133 @@
+package io.bowline.raft;
+
+import io.bowline.raft.MemberStatus.Replication;
+import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.model.SnapshotWork;
+import io.bowline.raft.runtime.NodeRuntime;
+import io.bowline.raft.runtime.observe.NodeObserver;
+import io.bowline.raft.runtime.observe.SnapshotProgress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Puts a {@link NodeStatus} together, of what the core knows and what the runtime does. */
+record StatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftConfig config) {
+
+  NodeStatus status() {
+    // Read the halt reason first, so that it is never paired with an applied index from before it.
+    String haltReason = runtime.haltedBecause();
+    return new NodeStatus(
+        core.self(),
+        core.role(),
+        core.term(),
+        core.leader(),
+        core.last().index(),
+        core.durableIndex(),
+        core.commitIndex(),
+        runtime.lastApplied(),
+        core.membershipIndex(),
+        core.effective(),
+        core.role() == NodeRole.LEADER
+            ? core.effective().members().stream().map(this::member).toList()
+            : List.of(),
+        runtime.removedAt(),
+        runtime.founding(),
+        snapshots(),
+        service(),
+        runtime.observer().incarnation(),
+        haltReason);
+  }
+
+  private ServiceStatus service() {
+    NodeObserver observer = runtime.observer();
+    NodeObserver.CommitTimes times = observer.commitTimes();
+    return new ServiceStatus(
+        Optional.ofNullable(observer.notServingReason()),
+        observer.sessionCount(),
+        runtime.refusals().sums().stream()
+            .map(sum -> new ServiceStatus.Refused(sum.reason(), sum.count(), sum.last()))
+            .toList(),
+        times.count(),
+        Duration.ofNanos(times.nanos()),
+        observer.applicationLevel(),
+        config);
+  }
+
+  private MemberStatus member(Member member) {
+    return core.peers().stream()
+        .filter(peer -> member.is(peer.to()))
+        .findFirst()
+        .map(peer -> follower(member, peer))
+        .orElseGet(() -> leader(member));
+  }
+
+  private MemberStatus leader(Member member) {
+    return new MemberStatus(
+        member,
+        true,
+        Optional.of(Duration.ZERO),
+        core.durableIndex(),
+        runtime.lastApplied(),
+        0,
+        0,
+        Replication.LEADER,
+        Optional.empty(),
+        Optional.empty());
+  }
+
+  private MemberStatus follower(Member member, CoreStatus.Replication peer) {
+    Optional<CoreStatus.Condition> said = Optional.ofNullable(peer.condition());
+    Optional<Duration> heard =
+        said.map(last -> Duration.ofNanos(Math.max(0, nowNanos - last.heardNanos())));
+    boolean alive = heard.filter(ago -> ago.compareTo(config.electionTimeout()) < 0).isPresent();
+    long lag = core.last().index() - peer.matchIndex();
+    return new MemberStatus(
+        member,
+        alive,
+        heard,
+        peer.matchIndex(),
+        said.map(CoreStatus.Condition::applied).orElse(0L),
+        lag,
+        lag == 0 ? 0 : runtime.logBytesFrom(peer.matchIndex() + 1),
+        Replication.valueOf(peer.state().toUpperCase(Locale.ROOT)),
+        runtime.snapshots().underWay().stream()
+            .filter(
+                work -> work.kind() == SnapshotWork.Kind.SENDING && member.id().equals(work.peer()))
+            .findFirst(),
+        alive ? said.flatMap(StatusAssembler::trouble) : whySilent(member, peer));
+  }
+
+  private static Optional<String> trouble(CoreStatus.Condition said) {
+    if (said.stateLost()) {
+      return Optional.of("its snapshots are damaged: it waits for the leader's");
+    }
+    return said.full() ? Optional.of("its disk is full: it takes no entries") : Optional.empty();
+  }
+
+  private Optional<String> whySilent(Member member, CoreStatus.Replication peer) {
+    Incarnation other = peer.stranger();
+    return other == null
+        ? Optional.ofNullable(runtime.handshakeFailure(member.id()))
+        : Optional.of(
+            "another directory, " + other + ", answers under its id: replace brings it in");
+  }
+
+  private SnapshotStatus snapshots() {
+    SnapshotProgress board = runtime.snapshots();
+    SnapshotProgress.Newest newest = board.newest();
+    SnapshotStatus.Newest told = null;
+    if (newest != null) {
+      told =
+          new SnapshotStatus.Newest(
+              newest.index(),
+              newest.bytes(),
+              Duration.ofNanos(nowNanos - newest.atNanos()),
+              Duration.ofNanos(newest.tookNanos()));
+    }
+    return new SnapshotStatus(told, runtime.logBytes(), board.underWay());
+  }
+}

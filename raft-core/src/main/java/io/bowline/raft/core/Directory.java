@@ -1,6 +1,0 @@
-package io.bowline.raft.core;
-
-import io.bowline.raft.model.Incarnation;
-
-/** A node's directory, as it describes it on the connection that is open to it now. */
-public record Directory(Incarnation incarnation, int featureLevel, int applicationLevel) {}

@@ -1,0 +1,118 @@
+package io.bowline.raft.core;
+
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.Frame;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Plays a fail-over and a hand-over through on a core that belongs to no group, with peers that
+ * agree to everything. A JVM that has only followed so far would otherwise load and link all that a
+ * candidate and a leader do at the moment when its leader goes, and that takes longer than the
+ * election.
+ */
+public final class FailoverWarmup {
+  private static final long TIMEOUT_NANOS = 1_000_000_000;
+  private static final int ROOM = 1 << 20;
+  private static final Peer SELF = new Peer(NodeId.of("self"), new Incarnation(1, 1));
+  private static final Peer OTHER = new Peer(NodeId.of("other"), new Incarnation(2, 2));
+
+  private final RaftCore core =
+      new RaftCore(
+          new CoreConfig(
+              SELF.id(),
+              SELF.incarnation(),
+              TIMEOUT_NANOS / 10,
+              TIMEOUT_NANOS,
+              ROOM,
+              ROOM,
+              ROOM,
+              ROOM,
+              ROOM,
+              true,
+              true,
+              0),
+          Ballot.NONE,
+          LogShape.EMPTY,
+          Membership.of(voter(SELF), voter(OTHER)),
+          () -> 0); // each wait is the shortest
+  private final ArrayDeque<Input> inputs = new ArrayDeque<>();
+  private long now;
+
+  private FailoverWarmup() {}
+
+  private static Member voter(Peer peer) {
+    return Member.voter(peer.id(), peer.id() + ":1").named(peer.incarnation());
+  }
+
+  /** Touches nothing outside itself; says how the node stands in the end. */
+  public static CoreStatus play() {
+    FailoverWarmup node = new FailoverWarmup();
+    node.take(fromOther(new Message.Heartbeat(OTHER.id(), 1, 1, 1, 0, 0)));
+    node.take(new Input.LeaderGone(OTHER.id(), 1, 1));
+    node.now += TIMEOUT_NANOS / 10;
+    node.take(new Input.Wake());
+    node.take(new Input.Propose(1, 1, Frame.HEADER_BYTES));
+    node.take(new Input.Read(2, 1));
+    node.take(new Input.Transfer(3, null));
+    return node.core.status();
+  }
+
+  /** That, and all that follows from it at once. */
+  private void take(Input input) {
+    for (Input next = input; next != null; next = inputs.poll()) {
+      List<Effect> effects = new ArrayList<>();
+      core.step(next, now, effects);
+      effects.forEach(this::perform);
+    }
+  }
+
+  private void perform(Effect effect) {
+    if (effect instanceof Effect.SaveBallot ballot) {
+      inputs.add(new Input.Durable(ballot.write()));
+    } else if (effect instanceof Effect.AppendOwn append) {
+      inputs.add(new Input.Durable(append.write()));
+    } else if (effect instanceof Effect.Append append) {
+      inputs.add(new Input.Durable(append.write()));
+    } else if (effect instanceof Effect.SendEntries send) {
+      long last = core.status().last().index();
+      inputs.add(new Input.Sent(OTHER, send.replication(), last, Frame.HEADER_BYTES));
+      reply(
+          new Message.AppendReply(
+              OTHER.id(), send.term(), send.replication(), true, last, last, List.of()));
+    } else if (effect instanceof Effect.Send send) {
+      answer(send.message());
+    }
+  }
+
+  private void answer(Message message) {
+    NodeId other = OTHER.id();
+    long term = message.term();
+    if (message instanceof Message.PreVote) {
+      reply(new Message.PreVoteReply(other, term, true));
+    } else if (message instanceof Message.RequestVote) {
+      reply(new Message.VoteReply(other, term, true));
+    } else if (message instanceof Message.Heartbeat beat) {
+      reply(new Message.HeartbeatReply(other, term, beat.replication(), beat.round()));
+    } else if (message instanceof Message.TimeoutNow) {
+      reply(new Message.RequestVote(other, term + 1, core.status().last(), true));
+      reply(new Message.Heartbeat(other, term + 1, 1, 1, 0, 0));
+    }
+  }
+
+  private void reply(Message message) {
+    inputs.add(fromOther(message));
+  }
+
+  private static Input fromOther(Message message) {
+    return new Input.Receive(message, OTHER.incarnation());
+  }
+}

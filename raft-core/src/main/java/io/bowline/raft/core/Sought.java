@@ -1,6 +1,0 @@
-package io.bowline.raft.core;
-
-import io.bowline.raft.model.NodeId;
-
-/** A node that shall become a member, and where it is said to be. */
-public record Sought(NodeId id, String address) {}

@@ -1,8 +1,0 @@
-/**
- * The work between hosts that concerns no single group: roll calls, the balancer, errands
- * (docs/design/many-groups.md).
- */
-@NullMarked
-package io.bowline.raft.host;
-
-import org.jspecify.annotations.NullMarked;

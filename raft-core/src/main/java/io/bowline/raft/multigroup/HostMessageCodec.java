@@ -1,0 +1,215 @@
+package io.bowline.raft.multigroup;
+
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The bytes of a {@link HostMessage} (docs/design/many-groups.md): its kind, then its components.
+ */
+public final class HostMessageCodec {
+  private HostMessageCodec() {}
+
+  /** Its bytes. */
+  public static Payload encode(HostMessage word) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try {
+      write(new DataOutputStream(bytes), word);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return Payload.of(bytes.toByteArray());
+  }
+
+  private static void write(DataOutputStream out, HostMessage word) throws IOException {
+    if (word instanceof HostMessage.Roll roll) {
+      begin(out, 1, roll.life(), roll.sentNanos(), roll.number());
+    } else if (word instanceof HostMessage.RollAnswer answer) {
+      begin(out, 2, answer.life(), answer.sentNanos());
+      out.writeBoolean(answer.isSame());
+      for (long mark : answer.marks()) {
+        out.writeLong(mark);
+      }
+    } else if (word instanceof HostMessage.Leads leads) {
+      begin(out, 3);
+      out.writeBoolean(leads.isToDecider());
+      for (LeaderReport led : leads.groups()) {
+        write(out, led);
+      }
+    } else if (word instanceof HostMessage.Move move) {
+      begin(out, 4);
+      write(out, move);
+    } else if (word instanceof HostMessage.Moved moved) {
+      begin(out, 5);
+      write(out, moved.move());
+      out.writeLong(moved.nextTerm());
+    } else if (word instanceof HostMessage.Make make) {
+      begin(out, 6, make.errand());
+      out.writeUTF(make.group().value());
+      out.write(make.initial() == null ? new byte[0] : make.initial().encode());
+    } else if (word instanceof HostMessage.Destroy destroy) {
+      begin(out, 7, destroy.errand());
+      out.writeUTF(destroy.group().value());
+      out.writeLong(destroy.founding().high());
+      out.writeLong(destroy.founding().low());
+    } else if (word instanceof HostMessage.Answer answer) {
+      begin(out, 8, answer.errand());
+      out.writeUTF(answer.problem());
+    } else if (word instanceof HostMessage.Guarded guarded) {
+      begin(out, 9, guarded.ageNanos());
+      HostMessage.Nonce nonce = guarded.nonce();
+      out.writeBoolean(nonce != null);
+      if (nonce != null) {
+        out.writeLong(nonce.bootId());
+        out.writeLong(nonce.issuedNanos());
+      }
+      writeIncarnation(out, guarded.incarnation());
+      write(out, guarded.request());
+    } else if (word instanceof HostMessage.Challenge challenge) {
+      begin(
+          out, 10, challenge.errand(), challenge.nonce().bootId(), challenge.nonce().issuedNanos());
+      writeIncarnation(out, challenge.incarnation());
+    } else {
+      throw new AssertionError("no form for " + word);
+    }
+  }
+
+  private static void writeIncarnation(DataOutputStream out, @Nullable Incarnation incarnation)
+      throws IOException {
+    out.writeBoolean(incarnation != null);
+    if (incarnation != null) {
+      out.writeLong(incarnation.high());
+      out.writeLong(incarnation.low());
+    }
+  }
+
+  private static void begin(DataOutputStream out, int kind, long... numbers) throws IOException {
+    out.writeByte(kind);
+    for (long number : numbers) {
+      out.writeLong(number);
+    }
+  }
+
+  private static void write(DataOutputStream out, HostMessage.Move move) throws IOException {
+    out.writeUTF(move.group().value());
+    out.writeLong(move.term());
+    out.writeUTF(move.from().value());
+    out.writeUTF(move.to().value());
+  }
+
+  private static void write(DataOutputStream out, LeaderReport led) throws IOException {
+    out.writeUTF(led.group().value());
+    out.writeUTF(led.leader().value());
+    out.writeLong(led.term());
+    out.writeInt(led.load());
+    out.writeByte(led.successors().size());
+    for (NodeId successor : led.successors()) {
+      out.writeUTF(successor.value());
+    }
+  }
+
+  /** Null if it cannot be read, or is of a kind that only a later version knows. */
+  public static @Nullable HostMessage decode(Payload word) {
+    byte[] bytes = new byte[word.length()];
+    word.view().get(bytes);
+    try {
+      return read(new DataInputStream(new ByteArrayInputStream(bytes)));
+    } catch (IOException | IllegalArgumentException e) {
+      return null;
+    }
+  }
+
+  private static @Nullable HostMessage read(DataInputStream in) throws IOException {
+    int kind = in.readByte();
+    return switch (kind) {
+      case 1 -> new HostMessage.Roll(in.readLong(), in.readLong(), in.readLong());
+      case 2 ->
+          new HostMessage.RollAnswer(in.readLong(), in.readLong(), in.readBoolean(), marks(in));
+      case 3 -> new HostMessage.Leads(in.readBoolean(), groups(in));
+      case 4 -> move(in);
+      case 5 -> new HostMessage.Moved(move(in), in.readLong());
+      case 6, 7 -> request(kind, in);
+      case 8 -> new HostMessage.Answer(in.readLong(), in.readUTF());
+      case 9 ->
+          new HostMessage.Guarded(
+              in.readLong(),
+              in.readBoolean() ? nonce(in) : null,
+              incarnation(in),
+              request(in.readByte(), in));
+      case 10 -> new HostMessage.Challenge(in.readLong(), nonce(in), incarnation(in));
+      default -> null;
+    };
+  }
+
+  private static HostMessage.Request request(int kind, DataInputStream in) throws IOException {
+    return switch (kind) {
+      case 6 ->
+          new HostMessage.Make(
+              in.readLong(),
+              GroupId.of(in.readUTF()),
+              in.available() == 0 ? null : Membership.decode(ByteBuffer.wrap(in.readAllBytes())));
+      case 7 ->
+          new HostMessage.Destroy(
+              in.readLong(),
+              GroupId.of(in.readUTF()),
+              new FoundingId(in.readLong(), in.readLong()));
+      default -> throw new IOException("message kind " + kind + " is not a request");
+    };
+  }
+
+  private static HostMessage.Nonce nonce(DataInputStream in) throws IOException {
+    return new HostMessage.Nonce(in.readLong(), in.readLong());
+  }
+
+  private static @Nullable Incarnation incarnation(DataInputStream in) throws IOException {
+    return in.readBoolean() ? new Incarnation(in.readLong(), in.readLong()) : null;
+  }
+
+  private static List<Long> marks(DataInputStream in) throws IOException {
+    List<Long> marks = new ArrayList<>();
+    while (in.available() > 0) {
+      marks.add(in.readLong());
+    }
+    return marks;
+  }
+
+  private static HostMessage.Move move(DataInputStream in) throws IOException {
+    return new HostMessage.Move(
+        GroupId.of(in.readUTF()), in.readLong(), NodeId.of(in.readUTF()), NodeId.of(in.readUTF()));
+  }
+
+  private static List<LeaderReport> groups(DataInputStream in) throws IOException {
+    List<LeaderReport> groups = new ArrayList<>();
+    while (in.available() > 0) {
+      groups.add(
+          new LeaderReport(
+              GroupId.of(in.readUTF()),
+              NodeId.of(in.readUTF()),
+              in.readLong(),
+              in.readInt(),
+              successors(in)));
+    }
+    return groups;
+  }
+
+  private static List<NodeId> successors(DataInputStream in) throws IOException {
+    List<NodeId> successors = new ArrayList<>();
+    for (int left = in.readByte(); left > 0; left--) {
+      successors.add(NodeId.of(in.readUTF()));
+    }
+    return successors;
+  }
+}

@@ -1,0 +1,160 @@
+package io.bowline.raft.multigroup;
+
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends requests to create or destroy a replica, and retries each until it is answered or times
+ * out.
+ *
+ * <p>A request takes two round trips. The receiver answers the first {@link HostMessage.Guarded}
+ * with a {@link HostMessage.Challenge}, and acts when the sender repeats the challenge's nonce and
+ * incarnation. {@link ReplicaRequestGuard} explains why.
+ *
+ * <p>Older releases ignore guarded requests, so each attempt also sends the plain request. A tag in
+ * the request ID makes current releases ignore that copy. No version is negotiated, so a lost
+ * message can never cause two current hosts to fall back to the plain request.
+ *
+ * <p>Thread-safe.
+ */
+public final class RemoteGroupRequests {
+  private static final long RETRY_NANOS = 500_000_000L;
+
+  /** The upper half of every request ID. Older releases start their IDs at 64 random bits. */
+  private static final long GUARDED_TAG = 0x4752_4431L;
+
+  /** An unanswered request. The enclosing instance guards the mutable fields. */
+  private static final class Pending {
+    final NodeId host;
+    final HostMessage.Request request;
+    final long startedNanos;
+    final long timeoutNanos;
+    final CompletableFuture<String> problem = new CompletableFuture<>();
+
+    /** From the latest challenge; null before the first. */
+    HostMessage.@Nullable Nonce nonce;
+
+    /** From the first challenge. A request never moves on to another incarnation. */
+    @Nullable Incarnation incarnation;
+
+    Pending(NodeId host, HostMessage.Request request, long startedNanos, long timeoutNanos) {
+      this.host = host;
+      this.request = request;
+      this.startedNanos = startedNanos;
+      this.timeoutNanos = timeoutNanos;
+    }
+  }
+
+  private final NodeEnvironment environment;
+  private final HostMessageSender line;
+  private final Map<Long, Pending> pendingById = new TreeMap<>();
+  private int sequence;
+
+  /** Creates the sender of a host that has just started. */
+  public RemoteGroupRequests(NodeEnvironment environment, HostMessageSender line) {
+    this.environment = environment;
+    this.line = line;
+    this.sequence = environment.random("errands").nextInt();
+  }
+
+  /** Whether a plain request only accompanies a guarded one, for the sake of older releases. */
+  public static boolean isCompatibilityCopy(HostMessage.Request request) {
+    return request.errand() >>> Integer.SIZE == GUARDED_TAG;
+  }
+
+  /**
+   * Sends a request to a host.
+   *
+   * @param request builds the request from its ID
+   * @return completes on any thread with the error message, which is empty on success
+   */
+  public CompletableFuture<String> ask(
+      NodeId host, LongFunction<HostMessage.Request> request, long timeoutNanos) {
+    long id;
+    Pending pending;
+    synchronized (this) {
+      id = (GUARDED_TAG << Integer.SIZE) | Integer.toUnsignedLong(++sequence);
+      pending = new Pending(host, request.apply(id), environment.nanoTime(), timeoutNanos);
+      pendingById.put(id, pending);
+    }
+    attempt(id);
+    return pending.problem;
+  }
+
+  private void attempt(long id) {
+    Pending pending;
+    synchronized (this) {
+      pending = pendingById.get(id);
+    }
+    if (pending == null) {
+      return;
+    }
+    if (environment.nanoTime() - pending.startedNanos >= pending.timeoutNanos) {
+      fail(
+          pending,
+          "the host has not answered, and may have carried out the request. Check that it is running"
+              + " and shares a group with this host");
+      return;
+    }
+    line.tell(pending.host, guarded(pending));
+    line.tell(pending.host, pending.request);
+    Runnable unused = environment.schedule(environment.nanoTime() + RETRY_NANOS, () -> attempt(id));
+  }
+
+  private synchronized HostMessage.Guarded guarded(Pending pending) {
+    long age = environment.nanoTime() - pending.startedNanos;
+    return new HostMessage.Guarded(age, pending.nonce, pending.incarnation, pending.request);
+  }
+
+  /** Repeats a pending request with the receiver's nonce. */
+  public void challenged(NodeId from, HostMessage.Challenge challenge) {
+    Pending pending;
+    synchronized (this) {
+      pending = pendingById.get(challenge.errand());
+      if (pending == null || !pending.host.equals(from)) {
+        return;
+      }
+      boolean isFirst = pending.nonce == null;
+      pending.nonce = challenge.nonce();
+      if (!isFirst) {
+        // Wait for the next retry. Otherwise expired nonces would multiply messages on a slow link.
+        return;
+      }
+      pending.incarnation = challenge.incarnation();
+    }
+    line.tell(from, guarded(pending));
+  }
+
+  /** Completes a pending request, if the answer comes from the host that it was sent to. */
+  public void answered(NodeId from, HostMessage.Answer answer) {
+    Pending pending;
+    synchronized (this) {
+      pending = pendingById.get(answer.errand());
+      if (pending == null || !pending.host.equals(from)) {
+        return;
+      }
+      pendingById.remove(answer.errand());
+    }
+    pending.problem.complete(answer.problem());
+  }
+
+  /** Fails all pending requests because this host is closing. */
+  public void stop() {
+    Map<Long, Pending> all;
+    synchronized (this) {
+      all = new TreeMap<>(pendingById);
+    }
+    all.values()
+        .forEach(pending -> fail(pending, "this host was closed before the answer arrived"));
+  }
+
+  private void fail(Pending pending, String problem) {
+    answered(pending.host, new HostMessage.Answer(pending.request.errand(), problem));
+  }
+}

@@ -1,0 +1,110 @@
+package io.bowline.raft.runtime;
+
+import io.bowline.raft.runtime.apply.ApplyPipeline;
+import io.bowline.raft.runtime.exec.DeadlineTimer;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.log.LogWriter;
+import io.bowline.raft.runtime.observe.HealthState;
+import io.bowline.raft.runtime.observe.NoLeaderWarningTimer;
+import io.bowline.raft.runtime.observe.NodeObserver;
+import io.bowline.raft.runtime.peer.PeerAddresses;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Looks after {@link HealthState} at the end of each turn, and when time alone changes it. */
+final class HealthMonitor {
+  private final HealthState health;
+  private final ApplyPipeline apply;
+  private final LogWriter writer;
+  private final DeadlineTimer alarm;
+  private final NodeObserver observer;
+  private final PeerAddresses peers;
+  private final NoLeaderWarningTimer leaderless;
+  private HealthState.@Nullable Trouble told = HealthState.Trouble.NO_LEADER;
+  private volatile boolean awaitsApply;
+
+  /**
+   * Begins with a node that serves nothing.
+   *
+   * @param raftStage has a task done there, and a turn with it; from any thread
+   * @param describeVoters supplies the details for the warning that no leader is known
+   */
+  HealthMonitor(
+      long electionTimeoutNanos,
+      NodeEnvironment environment,
+      ApplyPipeline apply,
+      LogWriter writer,
+      Consumer<Runnable> raftStage,
+      NodeObserver observer,
+      PeerAddresses peers,
+      Supplier<List<String>> describeVoters) {
+    this.health = new HealthState(electionTimeoutNanos);
+    this.apply = apply;
+    this.writer = writer;
+    this.alarm = new DeadlineTimer(environment, raftStage, () -> {}); // each turn looks
+    this.observer = observer;
+    this.peers = peers;
+    this.leaderless =
+        new NoLeaderWarningTimer(
+            electionTimeoutNanos,
+            seconds -> observer.onLeaderless(seconds, describeVoters.get(), peers.votes()));
+  }
+
+  void leader(boolean known) {
+    health.leader(known);
+  }
+
+  void removed() {
+    health.removed();
+  }
+
+  void contradicted(boolean now) {
+    health.contradicted(now);
+  }
+
+  void room(boolean available) {
+    if (!available) {
+      observer.onDiskFull();
+    }
+    health.room(available);
+  }
+
+  /** Raft stage, after each turn. */
+  void look(long nowNanos, long applicable) {
+    awaitsApply = true; // before apply is looked at: a turn of it behind that look wakes us
+    health.writes(writer.isWriting(), writer.issued(), nowNanos);
+    health.applies(apply.lastApplied(), applicable, apply.hasWork(), nowNanos);
+    HealthState.Trouble trouble = health.trouble(nowNanos);
+    awaitsApply =
+        trouble == HealthState.Trouble.APPLY_STUCK || trouble == HealthState.Trouble.BEHIND;
+    say(trouble);
+    alarm.by(health.nextLookNanos(nowNanos));
+    long nextWarning = leaderless.look(health.lacksLeader(), nowNanos);
+    if (nextWarning != DeadlineTimer.NEVER
+        && !peers.votes()) { // the election timer wakes a voter anyway
+      alarm.by(nextWarning);
+    }
+  }
+
+  private void say(HealthState.@Nullable Trouble trouble) {
+    if (trouble != told) {
+      told = trouble;
+      observer.onHealthChanged(trouble);
+    }
+  }
+
+  /** Whether the raft stage must have a turn when something was applied; from any thread. */
+  boolean awaitsApply() {
+    return awaitsApply;
+  }
+
+  /** Raft stage: the node has ended. */
+  void end() {
+    alarm.cancel();
+    awaitsApply = false;
+    health.ended();
+    say(HealthState.Trouble.ENDED);
+  }
+}

@@ -1,0 +1,230 @@
+package io.bowline.raft.runtime.apply;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NewerFormatException;
+import io.bowline.raft.model.SnapshotId;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.model.TermRun;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.session.SessionRecords;
+import io.bowline.raft.runtime.session.SessionTable;
+import io.bowline.raft.storage.RaftStorage;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records that a state machine with a durable state of its own keeps for us: how far that state
+ * is, and the sessions as they were there. The log goes on behind it. Such a state never lies above
+ * this node's own durable log (durability O5), so one that does belongs to another log.
+ */
+final class DurableStateRecords {
+  private static final byte[] POSITION = {0};
+  private static final byte[] MEMBERSHIP = {1};
+  private static final byte VERSION = 1;
+
+  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  private static final byte MIN_VERSION = 1;
+
+  private static final int POSITION_BYTES = 1 + 1 + 7 * Long.BYTES;
+
+  private final Applier.Durable machine;
+  private final RaftStorage storage;
+  private final SessionRecords changes = new SessionRecords();
+  private final SessionTable sessions;
+
+  /** The part of the log whose effect was in the state at the start; null for none. */
+  private final @Nullable SnapshotMeta held;
+
+  /** A restore was begun and has not ended: the state is neither the old one nor the new one. */
+  private final boolean torn;
+
+  private MembershipAt membership;
+  private @Nullable FoundingId founding;
+
+  /**
+   * Asks the machine for its records.
+   *
+   * @param initial the membership before any entry
+   * @throws StorageException if the state does not fit the log: nothing was changed
+   */
+  DurableStateRecords(Applier.Durable machine, RaftStorage storage, Membership initial)
+      throws StorageException {
+    this.machine = machine;
+    this.storage = storage;
+    List<StateRecord> stored = load();
+    this.membership = new MembershipAt(EntryId.ZERO, initial);
+    try {
+      this.held = position(stored);
+      this.torn = held == null && !stored.isEmpty();
+      this.sessions = SessionTable.load(membership.membership().settings(), stored, changes);
+    } catch (IllegalArgumentException e) {
+      throw new StorageException(
+          "the state machine's records cannot be read (" + e.getMessage() + "): " + WAY_OUT, e);
+    }
+    if (held != null) {
+      requireFits(held.last(), storage.log());
+    }
+  }
+
+  private static final String WAY_OUT =
+      "give it the state that belongs to this directory, or an empty one, which is built anew";
+
+  private List<StateRecord> load() throws StorageException {
+    try {
+      return machine.stored();
+    } catch (Exception e) {
+      throw new StorageException("the state machine cannot say what it holds: " + e, e);
+    } finally {
+      UserCodeGuard.clean("the state machine's stored");
+    }
+  }
+
+  private @Nullable SnapshotMeta position(List<StateRecord> stored) throws StorageException {
+    ByteBuffer in = find(POSITION, stored);
+    if (in == null) {
+      if (!stored.isEmpty()) {
+        throw new IllegalArgumentException("there are " + stored.size() + ", but no position");
+      }
+      return null;
+    }
+    if (in.hasRemaining() && in.get(in.position()) > VERSION) {
+      throw new StorageException(
+          new NewerFormatException("version " + in.get() + " of the state machine's records"));
+    }
+    if (in.remaining() != POSITION_BYTES || in.get() < MIN_VERSION) {
+      throw new IllegalArgumentException("the position is of a version that is not known");
+    }
+    boolean isTorn = in.get() != 0;
+    EntryId last = new EntryId(in.getLong(), in.getLong());
+    long time = in.getLong();
+    EntryId changed = new EntryId(in.getLong(), in.getLong());
+    requireFounding(new FoundingId(in.getLong(), in.getLong()), last);
+    Membership first = storage.identity().founding().record();
+    if (isTorn || first == null) {
+      return null;
+    }
+    ByteBuffer newest = find(MEMBERSHIP, stored);
+    membership = new MembershipAt(changed, newest == null ? first : Membership.decode(newest));
+    return new SnapshotMeta(new SnapshotId(0, 0), last, time, first, membership);
+  }
+
+  private static @Nullable ByteBuffer find(byte[] key, List<StateRecord> stored) {
+    for (StateRecord record : stored) {
+      if (Arrays.equals(record.key(), key)) {
+        return SessionRecords.value(record);
+      }
+    }
+    return null;
+  }
+
+  private void requireFounding(FoundingId id, EntryId last) throws StorageException {
+    FoundingId own = storage.identity().founding().id();
+    // identity 19: up to where a recovery has kept the log, the state is this founding's too
+    if (!id.equals(own) && !storage.identity().past().inherits(id, last.index())) {
+      throw new StorageException(
+          "the state machine holds the state of founding "
+              + id
+              + " up to "
+              + last
+              + ", and this directory is of founding "
+              + own
+              + ": "
+              + WAY_OUT);
+    }
+  }
+
+  private static void requireFits(EntryId last, LogShape log) throws StorageException {
+    boolean isAbove = last.index() > log.last().index();
+    boolean isAnother = last.index() == log.before().index() && !last.equals(log.before());
+    for (TermRun run : log.runs()) {
+      isAnother |=
+          run.first() <= last.index() && last.index() <= run.last() && run.term() != last.term();
+    }
+    if (isAbove || isAnother) {
+      throw new StorageException(
+          "the state machine holds all up to "
+              + last
+              + ", and the log "
+              + (isAbove ? "ends at " + log.last() : "has another entry there")
+              + ": "
+              + WAY_OUT);
+    }
+  }
+
+  /** The sessions as they were stored. */
+  SessionTable sessions() {
+    return sessions;
+  }
+
+  /** The part of the log whose effect the state holds; null if it begins with nothing. */
+  @Nullable SnapshotMeta held() {
+    return held;
+  }
+
+  /** Whether a restore was broken off by the end of the process. */
+  boolean isTorn() {
+    return torn;
+  }
+
+  // ---- what changes
+
+  /** What belongs into the transaction of that batch, all of which has had its effect. */
+  List<StateRecord> after(EntryBatch batch) {
+    List<StateRecord> all = changes.take();
+    for (MembershipAt entry : batch.memberships()) {
+      membership = entry;
+      all.add(StateRecord.put(MEMBERSHIP, entry.membership().encode()));
+    }
+    all.add(position(batch.last(), batch.lastTime(), false));
+    return all;
+  }
+
+  private StateRecord position(EntryId last, long time, boolean isTorn) {
+    FoundingId id = founding;
+    if (id == null) {
+      id = storage.identity().founding().id();
+      founding = id;
+    }
+    if (id == null) {
+      throw new IllegalStateException("entries are applied before the founding is complete");
+    }
+    ByteBuffer out = ByteBuffer.allocate(POSITION_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    out.put(VERSION).put((byte) (isTorn ? 1 : 0));
+    out.putLong(last.index()).putLong(last.term()).putLong(time);
+    out.putLong(membership.id().index()).putLong(membership.id().term());
+    out.putLong(id.high()).putLong(id.low());
+    return StateRecord.put(POSITION, out.array());
+  }
+
+  /** A snapshot replaces all of it: until that has ended, the state is taken for none. */
+  void restores() throws Exception {
+    List<StateRecord> begins = new ArrayList<>();
+    for (StateRecord old : machine.stored()) {
+      begins.add(StateRecord.delete(old.key()));
+    }
+    begins.add(position(EntryId.ZERO, 0, true));
+    machine.store(begins);
+  }
+
+  /** The state is what that snapshot holds, and its sessions are these. */
+  void restored(SnapshotMeta meta, SessionTable restored) throws Exception {
+    membership = meta.membership();
+    changes.take();
+    restored.keep(changes);
+    List<StateRecord> all = changes.take();
+    all.add(StateRecord.put(MEMBERSHIP, membership.membership().encode()));
+    all.add(position(meta.last(), meta.replicatedTime(), false));
+    machine.store(all);
+  }
+}

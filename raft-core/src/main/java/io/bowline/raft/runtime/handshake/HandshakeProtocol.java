@@ -1,0 +1,467 @@
+package io.bowline.raft.runtime.handshake;
+
+import io.bowline.raft.bootstrap.BootstrapEffect;
+import io.bowline.raft.bootstrap.BootstrapProtocol;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.transport.DirectoryState;
+import io.bowline.raft.transport.GroupLink;
+import io.bowline.raft.transport.GroupWord;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Identifies the replica at the other end of each link before Raft messages may use that link
+ * (identity 5, 7, 11, 12).
+ *
+ * <ol>
+ *   <li>{@code Hello}: the dialler sends its identity and boot ID.
+ *   <li>{@code Answer}: the acceptor sends its own, and the boot ID it remembers for the dialler.
+ *   <li>{@code Confirm}: the dialler sends the boot ID it remembers for the acceptor.
+ *   <li>{@code Confirmed}: the acceptor has admitted the link.
+ * </ol>
+ *
+ * <p>A link is admitted once both replicas have completed the same bootstrap, each has found the
+ * boot ID that the other remembers in its own history, and the peer's current boot ID is durable
+ * here. A replica whose history lacks that boot ID was restored from a copy and may have forgotten
+ * votes and entries. Until bootstrap completes, {@link BootstrapProtocol} decides when to send a
+ * hello.
+ *
+ * <p>Owned by {@link HandshakeStage}. Not thread-safe.
+ */
+final class HandshakeProtocol {
+  /** Receives the results of handshakes. */
+  interface Listener {
+    /** Performs a bootstrap action that is not a handshake message. */
+    void perform(BootstrapEffect act);
+
+    /** A current or potential member answers for this ID; null if it no longer does. */
+    void onIdentified(NodeId id, @Nullable DirectoryState remote);
+
+    /** A peer reports that the membership entry at this index removed this replica. */
+    void onRemoved(long index);
+
+    /** A peer reports that the group needs levels that this node did not advertise. */
+    void onTooOld(NodeId witness, GroupWord.TooOld message);
+
+    /** A link that this node dialled is ready for Raft messages. */
+    void onConnected(Peer peer, boolean forEntries);
+
+    /** A peer remembers a boot ID that is missing from this replica's history (identity 12). */
+    void onRestoredCopy(Peer witness, String reason);
+
+    /** A handshake failed. The same reason may recur with every retry. */
+    void onFailure(NodeId peer, String reason);
+  }
+
+  /** The progress of the handshake on one link. */
+  private static final class LinkState {
+    final GroupLink link;
+
+    /** The sequence number of the dialler's latest hello. */
+    long number;
+
+    /** Whether this node's latest hello or answer described its bootstrap as complete. */
+    boolean sentComplete;
+
+    /** Whether this node's latest hello described the peer as a member. */
+    boolean sentIsMember;
+
+    /** The peer's description of itself. */
+    @Nullable DirectoryState remote;
+
+    /** The boot ID that this node claimed to remember for the peer. */
+    @Nullable StartPair sentBootId;
+
+    /** Whether this link is the source of the replica last reported for the peer's ID. */
+    boolean identified;
+
+    LinkState(GroupLink link) {
+      this.link = link;
+    }
+  }
+
+  private final GroupId group;
+  private final RaftStorage storage;
+  private final BootstrapProtocol bootstrap;
+  private final PeerBootRegistry bootIds;
+  private final Predicate<Incarnation> isMember;
+  private final Listener listener;
+  private final Map<GroupLink, LinkState> links = new LinkedHashMap<>();
+
+  /** The newest membership known to be committed; null until the core starts. */
+  private @Nullable Membership committed;
+
+  /** {@code isMember} tests a replica against the effective membership. */
+  HandshakeProtocol(
+      GroupId group,
+      RaftStorage storage,
+      BootstrapProtocol bootstrap,
+      PeerBootRegistry bootIds,
+      Predicate<Incarnation> isMember,
+      Listener listener) {
+    this.group = group;
+    this.storage = storage;
+    this.bootstrap = bootstrap;
+    this.bootIds = bootIds;
+    this.isMember = isMember;
+    this.listener = listener;
+  }
+
+  /** Performs the actions that the bootstrap protocol requested. */
+  void perform(List<BootstrapEffect> acts) {
+    for (BootstrapEffect act : acts) {
+      if (act instanceof BootstrapEffect.Greet greet) {
+        LinkState state = links.get(greet.link());
+        if (state != null) {
+          sendHello(state, greet.number());
+        }
+      } else if (act instanceof BootstrapEffect.Refuse refuse) {
+        LinkState state = links.get(refuse.link());
+        if (state != null) {
+          refuse(state, refuse.reason());
+        }
+      } else {
+        listener.perform(act);
+      }
+    }
+  }
+
+  /**
+   * Starts the handshakes on entry links, which wait for bootstrap. A node that joined an existing
+   * group also repeats its answers, because the earlier ones described it as still joining.
+   */
+  void onBootstrapped() {
+    for (LinkState state : List.copyOf(links.values())) {
+      if (state.link.isDialled() && state.link.isForEntries()) {
+        sendHello(state, bootstrap.nextNumber());
+      } else if (bootstrap.hasJoined() && !state.link.isDialled() && state.remote != null) {
+        sendAnswer(state, state.remote);
+      }
+    }
+  }
+
+  /** Notifies joining replicas that the new membership includes them (identity 16). */
+  void onMembershipChanged() {
+    for (LinkState state : List.copyOf(links.values())) {
+      DirectoryState known = state.remote;
+      if (state.link.isDialled()
+          && known != null
+          && !known.founding().isComplete()
+          && isMember.test(known.incarnation())) {
+        sendHello(state, bootstrap.nextNumber());
+      }
+    }
+  }
+
+  /** Notifies the connected replicas that this membership excludes. Others learn when they dial. */
+  void onMembershipCommitted(Membership membership) {
+    committed = membership;
+    List.copyOf(links.values()).forEach(this::dismissIfExcluded);
+  }
+
+  private boolean dismissIfExcluded(LinkState state) {
+    DirectoryState remote = state.remote;
+    if (committed == null || remote == null || state.link.isDialled()) {
+      return false;
+    }
+    GroupWord message = dismissal(committed, remote, state.number);
+    if (message != null) {
+      send(state, message);
+    }
+    return message != null;
+  }
+
+  /**
+   * Builds the rejection for a peer that was removed (identity 17) or runs too old a version, or
+   * returns null. The peer cannot learn either from the log: a removed replica receives no entries,
+   * and an old one cannot read them.
+   */
+  private @Nullable GroupWord dismissal(Membership membership, DirectoryState remote, long number) {
+    OptionalLong removedAt = membership.removedAt(remote.incarnation());
+    if (removedAt.isPresent()) {
+      return new GroupWord.Removed(group, number, remote.incarnation(), removedAt.getAsLong());
+    }
+    GroupSettings required = membership.settings();
+    boolean tooOld =
+        remote.featureLevel() < required.featureLevel()
+            || remote.applicationLevel() < required.applicationLevel();
+    boolean listed =
+        membership.members().stream().anyMatch(m -> remote.incarnation().equals(m.incarnation()));
+    return tooOld && listed
+        ? new GroupWord.TooOld(group, number, required.featureLevel(), required.applicationLevel())
+        : null;
+  }
+
+  private boolean isKnownMember(@Nullable DirectoryState other) {
+    return bootstrap.isComplete() && other != null && isMember.test(other.incarnation());
+  }
+
+  private void sendHello(LinkState state, long number) {
+    state.number = number;
+    state.sentComplete = bootstrap.isComplete();
+    state.sentIsMember = isKnownMember(state.remote);
+    send(state, new GroupWord.Hello(group, number, bootstrap.state(), state.sentIsMember));
+  }
+
+  // ---- transport events
+
+  void onOpened(GroupLink link) {
+    LinkState state = links.computeIfAbsent(link, LinkState::new);
+    if (!link.isForEntries()) {
+      perform(bootstrap.linkOpened(link));
+    } else if (bootstrap.isComplete()) {
+      sendHello(state, bootstrap.nextNumber());
+    }
+  }
+
+  void onClosed(GroupLink link) {
+    LinkState state = links.remove(link);
+    if (state != null) {
+      perform(bootstrap.linkClosed(link));
+      setIdentified(state, false);
+    }
+  }
+
+  /** Handles a rejection by the peer. The transport reopens the link later. */
+  void onRefused(GroupLink link, String reason) {
+    listener.onFailure(link.peer(), "refused by " + link.peer() + ": " + reason);
+  }
+
+  void onMessage(GroupLink link, GroupWord message) {
+    LinkState state = links.computeIfAbsent(link, LinkState::new);
+    boolean fromDialler =
+        message instanceof GroupWord.Hello || message instanceof GroupWord.Confirm;
+    if (fromDialler == link.isDialled()) {
+      refuse(
+          state, message.getClass().getSimpleName() + " is no word for that end of a connection");
+    } else if (message instanceof GroupWord.Hello hello) {
+      onHello(state, hello);
+    } else if (message instanceof GroupWord.Removed removed) {
+      if (removed.directory().equals(bootstrap.state().incarnation())) {
+        listener.onRemoved(removed.index());
+      }
+    } else if (message.number() != state.number) {
+      return; // belongs to an earlier hello
+    } else if (message instanceof GroupWord.TooOld old) {
+      if (state.remote != null && bootstrap.passes(state.remote)) {
+        listener.onTooOld(link.peer(), old);
+      }
+    } else if (message instanceof GroupWord.Answer answer) {
+      onAnswer(state, answer);
+    } else if (message instanceof GroupWord.Confirm confirm) {
+      onConfirm(state, confirm);
+    } else {
+      onConfirmed(state);
+    }
+  }
+
+  // ---- as the acceptor
+
+  /**
+   * Always answers, even before a rejection, because the answer lets a restored copy detect itself.
+   */
+  private void onHello(LinkState state, GroupWord.Hello hello) {
+    DirectoryState remote = hello.self();
+    state.remote = remote;
+    state.number = hello.number();
+    sendAnswer(state, remote);
+    if (dismissIfExcluded(state)) {
+      return;
+    }
+    String stale = describeIfRestored(state, remote);
+    if (stale != null) {
+      refuse(state, stale);
+      return;
+    }
+    perform(hello.named() ? bootstrap.named(remote) : List.of());
+    perform(bootstrap.heard(state.link, remote));
+    if (bootstrap.passes(remote)) {
+      restartHandshakes(state.link.peer());
+    }
+  }
+
+  private void sendAnswer(LinkState state, DirectoryState remote) {
+    state.sentComplete = bootstrap.isComplete();
+    state.sentBootId = bootIds.of(remote.incarnation());
+    send(
+        state,
+        new GroupWord.Answer(
+            group, state.number, bootstrap.state(), isKnownMember(remote), state.sentBootId));
+  }
+
+  /** Repeats the handshakes that the peer answered before its bootstrap was complete. */
+  private void restartHandshakes(NodeId peer) {
+    for (LinkState state : List.copyOf(links.values())) {
+      DirectoryState known = state.remote;
+      if (state.link.isDialled()
+          && state.link.peer().equals(peer)
+          && known != null
+          && !known.founding().isComplete()) {
+        state.remote = null;
+        sendHello(state, bootstrap.nextNumber());
+      }
+    }
+  }
+
+  private void onConfirm(LinkState state, GroupWord.Confirm confirm) {
+    DirectoryState remote = state.remote;
+    if (remote == null || !state.sentComplete || !bootstrap.passes(remote)) {
+      refuse(state, "it confirms a start before both sides are complete");
+    } else if (!Objects.equals(state.sentBootId, bootIds.of(remote.incarnation()))) {
+      sendAnswer(state, remote); // another link has recorded a newer boot ID
+    } else if (verifyOwnBootId(state, remote, confirm.remembered())) {
+      admit(state, remote, new GroupWord.Confirmed(group, state.number));
+    }
+  }
+
+  // ---- as the dialler
+
+  private void onAnswer(LinkState state, GroupWord.Answer answer) {
+    DirectoryState remote = answer.self();
+    state.remote = remote;
+    String stale = describeIfRestored(state, remote);
+    boolean sameGroup = !remote.founding().excludes(bootstrap.state().founding());
+    setIdentified(
+        state, stale == null && bootstrap.isComplete() && sameGroup && !state.link.isForEntries());
+    if (stale != null) {
+      refuse(state, stale);
+      return;
+    }
+    boolean wasComplete = bootstrap.isComplete();
+    perform(answer.named() ? bootstrap.named(remote) : List.of());
+    perform(
+        state.link.isForEntries()
+            ? bootstrap.heard(state.link, remote)
+            : bootstrap.answered(state.link, answer.number(), remote));
+    if (!wasComplete || state.number != answer.number()) {
+      return;
+    }
+    if (!bootstrap.passes(remote)) {
+      // The first hello cannot say that the peer is a member, because the peer is not yet
+      // identified (identity 16).
+      if (hasSinceBootstrapped(remote) || (isKnownMember(remote) && !state.sentIsMember)) {
+        sendHello(state, bootstrap.nextNumber());
+      }
+      return;
+    }
+    if (!state.sentComplete) {
+      sendHello(state, bootstrap.nextNumber());
+    } else if (verifyOwnBootId(state, remote, answer.remembered())) {
+      state.sentBootId = bootIds.of(remote.incarnation());
+      send(state, new GroupWord.Confirm(group, state.number, state.sentBootId));
+    }
+  }
+
+  /** Reports which replica answers for an ID. Only the link that reported last may retract. */
+  private void setIdentified(LinkState state, boolean identified) {
+    NodeId id = state.link.peer();
+    if (identified || state.identified) {
+      links.values().stream()
+          .filter(other -> other.link.peer().equals(id))
+          .forEach(other -> other.identified = false);
+      state.identified = identified;
+      listener.onIdentified(id, identified ? state.remote : null);
+    }
+  }
+
+  /** Whether another link, which may overtake this one, already shows the peer as bootstrapped. */
+  private boolean hasSinceBootstrapped(DirectoryState answered) {
+    return !answered.founding().isComplete()
+        && links.values().stream()
+            .map(state -> state.remote)
+            .anyMatch(
+                known ->
+                    known != null
+                        && known.incarnation().equals(answered.incarnation())
+                        && bootstrap.passes(known));
+  }
+
+  private void onConfirmed(LinkState state) {
+    DirectoryState remote = state.remote;
+    if (remote == null || !state.sentComplete || !bootstrap.passes(remote)) {
+      refuse(state, "it is confirmed before both sides are complete");
+    } else if (!Objects.equals(state.sentBootId, bootIds.of(remote.incarnation()))) {
+      sendHello(state, bootstrap.nextNumber()); // another link has recorded a newer boot ID
+    } else {
+      admit(state, remote, null);
+    }
+  }
+
+  // ---- checks on both sides
+
+  /** Admits the link once the peer's current boot ID is durable (identity 11). */
+  private void admit(LinkState state, DirectoryState remote, @Nullable GroupWord last) {
+    long number = state.number;
+    bootIds.remember(
+        remote.incarnation(),
+        remote.start(),
+        () -> {
+          if (links.get(state.link) != state || state.number != number) {
+            return; // the link has closed or its handshake has restarted
+          }
+          Peer peer = new Peer(state.link.peer(), remote.incarnation());
+          callTransport(state, () -> state.link.admit(peer));
+          if (last != null) {
+            send(state, last);
+          }
+          if (state.link.isDialled()) {
+            listener.onConnected(peer, state.link.isForEntries());
+          }
+        });
+  }
+
+  /** Checks that this replica's history contains the boot ID that the peer remembers. */
+  private boolean verifyOwnBootId(
+      LinkState state, DirectoryState remote, @Nullable StartPair remembered) {
+    if (remembered == null || storage.identity().holds(remembered)) {
+      return true;
+    }
+    listener.onRestoredCopy(
+        new Peer(state.link.peer(), remote.incarnation()),
+        PeerDiagnostics.describeRestoredSelf(
+            state.link.peer(), remote, remembered, storage.identity().current()));
+    return false;
+  }
+
+  /** Describes a peer whose boot ID cannot follow the remembered one (identity 12); else null. */
+  private @Nullable String describeIfRestored(LinkState state, DirectoryState remote) {
+    return bootIds.isStale(remote.incarnation(), remote.start())
+        ? PeerDiagnostics.describeRestoredPeer(
+            state.link.peer(), remote, bootIds.of(remote.incarnation()))
+        : null;
+  }
+
+  private void send(LinkState state, GroupWord message) {
+    callTransport(state, () -> state.link.say(message));
+  }
+
+  /** Treats an exception from the transport as a lost message. */
+  private void callTransport(LinkState state, Runnable call) {
+    Throwable failure = UserCodeGuard.attempt(call);
+    if (failure instanceof Error error && UserCodeGuard.isFatal(error)) {
+      throw error;
+    }
+    if (failure != null) {
+      listener.onFailure(
+          state.link.peer(), "the transport threw " + failure + ": the word is lost");
+    }
+  }
+
+  private void refuse(LinkState state, String reason) {
+    callTransport(state, () -> state.link.refuse(reason));
+    listener.onFailure(state.link.peer(), reason);
+  }
+}

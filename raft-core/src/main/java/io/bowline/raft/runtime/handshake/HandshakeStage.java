@@ -1,0 +1,362 @@
+package io.bowline.raft.runtime.handshake;
+
+import io.bowline.raft.bootstrap.BootstrapEffect;
+import io.bowline.raft.bootstrap.BootstrapProtocol;
+import io.bowline.raft.core.CoreConfig;
+import io.bowline.raft.core.Input;
+import io.bowline.raft.core.ReplicaInfo;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingStatus;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.runtime.apply.CompatibilityLevels;
+import io.bowline.raft.runtime.exec.Actor;
+import io.bowline.raft.runtime.exec.HaltHandler;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.runtime.peer.PeerAddresses;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.transport.DirectoryState;
+import io.bowline.raft.transport.GroupLink;
+import io.bowline.raft.transport.GroupWord;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a node's handshakes and its bootstrap. It serializes the transport's events for {@link
+ * HandshakeProtocol}, performs the file writes and timers that the protocol asks for, and posts the
+ * results to the core.
+ *
+ * <p>This stage owns the protocol and bootstrap state. It shares the Raft stage's executor but has
+ * its own queue, so the two can run concurrently.
+ */
+public final class HandshakeStage extends Actor implements HandshakeHandler {
+  private static final long PROGRESS_LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** Bounds the queued handshake messages. The node's own tasks do not count. */
+  private static final int MAX_QUEUED_MESSAGES = 4096;
+
+  private static final int MAX_TASKS_PER_ITERATION = 256;
+
+  private final CoreConfig config;
+  private final RaftStorage storage;
+  private final NodeEnvironment environment;
+  private final BootstrapProtocol bootstrap;
+  private final PeerAddresses peers;
+  private final PeerDiagnostics diagnostics;
+  private final CompatibilityLevels levels;
+  private final NodeMetrics metrics;
+  private final Consumer<Input> coreInputs;
+  private final Consumer<Membership> onBootstrapped;
+  private final LongConsumer onRemoved;
+  private final HaltHandler node;
+  private final GuardedLogger log;
+  private final Executor background;
+  private final HandshakeProtocol protocol;
+  private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger queuedMessages = new AtomicInteger();
+
+  private boolean statusPublished;
+  private boolean receivedInIteration;
+  private volatile FoundingStatus status;
+  private volatile boolean stopped;
+  private volatile Runnable cancelBootstrapTimer = () -> {};
+  private volatile Runnable cancelProgressLog = () -> {};
+
+  /**
+   * Creates the stage. Nothing runs until {@link #start}.
+   *
+   * @param onBootstrapped receives the first membership once bootstrap is complete and durable
+   * @param onRemoved receives the index at which, according to a peer, this replica was removed
+   */
+  public HandshakeStage(
+      GroupId group,
+      CoreConfig config,
+      RaftStorage storage,
+      NodeEnvironment environment,
+      BootstrapProtocol bootstrap,
+      PeerAddresses peers,
+      PeerDiagnostics diagnostics,
+      CompatibilityLevels levels,
+      NodeMetrics metrics,
+      Consumer<Input> coreInputs,
+      Consumer<Membership> onBootstrapped,
+      LongConsumer onRemoved,
+      HaltHandler node) {
+    super(environment.executor(NodeEnvironment.Stage.RAFT));
+    this.config = config;
+    this.storage = storage;
+    this.environment = environment;
+    this.bootstrap = bootstrap;
+    this.peers = peers;
+    this.diagnostics = diagnostics;
+    this.levels = levels;
+    this.metrics = metrics;
+    this.coreInputs = coreInputs;
+    this.onBootstrapped = onBootstrapped;
+    this.onRemoved = onRemoved;
+    this.node = node;
+    this.log = environment.log(HandshakeStage.class);
+    this.background = environment.executor(NodeEnvironment.Stage.BACKGROUND);
+    this.status = bootstrap.status();
+    PeerBootRegistry bootIds =
+        new PeerBootRegistry(
+            storage, background, this::post, peers::counts, e -> onWriteFailed("peers", e));
+    this.protocol =
+        new HandshakeProtocol(
+            group, storage, bootstrap, bootIds, peers::counts, new ResultHandler());
+  }
+
+  /** The core input that says which replica answers for an ID, or that none does. */
+  public static Input replicaInput(NodeId id, @Nullable DirectoryState replica) {
+    return new Input.Met(
+        id,
+        replica == null
+            ? null
+            : new ReplicaInfo(
+                replica.incarnation(), replica.featureLevel(), replica.applicationLevel()));
+  }
+
+  // ---- any thread
+
+  public void start() {
+    post(
+        () -> {
+          logBootstrapProgress();
+          protocol.perform(bootstrap.start());
+          publishStatus();
+        });
+  }
+
+  public void stop() {
+    stopped = true;
+    cancelBootstrapTimer.run();
+    cancelProgressLog.run();
+    tasks.clear();
+  }
+
+  public FoundingStatus bootstrapStatus() {
+    return status;
+  }
+
+  @Override
+  public void opened(GroupLink link) {
+    post(() -> protocol.onOpened(link));
+  }
+
+  @Override
+  public void closed(GroupLink link) {
+    post(() -> protocol.onClosed(link));
+  }
+
+  @Override
+  public void refused(GroupLink link, String reason) {
+    post(() -> protocol.onRefused(link, reason));
+  }
+
+  @Override
+  public void said(GroupLink link, GroupWord message) {
+    if (queuedMessages.get() >= MAX_QUEUED_MESSAGES) {
+      link.refuse("too many words of handshakes wait here: ask again later");
+      return;
+    }
+    queuedMessages.incrementAndGet();
+    post(
+        () -> {
+          queuedMessages.decrementAndGet();
+          protocol.onMessage(link, message);
+          receivedInIteration = true;
+        });
+  }
+
+  public void onMembershipChanged() {
+    post(protocol::onMembershipChanged);
+  }
+
+  public void onMembershipCommitted(Membership membership) {
+    post(() -> protocol.onMembershipCommitted(membership));
+  }
+
+  private void post(Runnable task) {
+    if (!stopped) {
+      tasks.add(task);
+      wake();
+    }
+  }
+
+  // ---- on this stage
+
+  @Override
+  public boolean hasWork() {
+    return !stopped && !tasks.isEmpty();
+  }
+
+  @Override
+  public void turn() {
+    for (int i = 0; i < MAX_TASKS_PER_ITERATION && !stopped; i++) {
+      Runnable task = tasks.poll();
+      if (task == null) {
+        break;
+      }
+      task.run();
+    }
+    if (receivedInIteration && !stopped) {
+      receivedInIteration = false;
+      publishStatus();
+    }
+  }
+
+  @Override
+  public void failed(Throwable cause) {
+    node.halt("the handshake with peers threw " + cause, cause);
+  }
+
+  private void publishStatus() {
+    if (statusPublished && status.state() == Founding.State.COMPLETE) {
+      return;
+    }
+    FoundingStatus current = bootstrap.status();
+    if (!statusPublished || !current.equals(status)) {
+      statusPublished = true;
+      status = current;
+      metrics.setBootstrapped(current.state() == Founding.State.COMPLETE);
+    }
+  }
+
+  /** Logs which members the bootstrap is waiting for, now and then once a minute. */
+  private void logBootstrapProgress() {
+    if (stopped || bootstrap.isComplete()) {
+      return;
+    }
+    log.info(bootstrap.status().text());
+    cancelProgressLog =
+        environment.schedule(
+            environment.nanoTime() + PROGRESS_LOG_NANOS, () -> post(this::logBootstrapProgress));
+  }
+
+  private void saveBootstrapState(Founding next) {
+    background.execute(
+        () -> {
+          try {
+            storage.saveFounding(next);
+            post(
+                () -> {
+                  protocol.perform(bootstrap.written());
+                  publishStatus();
+                });
+          } catch (StorageException e) {
+            post(() -> onWriteFailed("identity", e));
+          }
+        });
+  }
+
+  private void onWriteFailed(String file, StorageException cause) {
+    node.halt(
+        "the file '" + file + "' of its directory cannot be written (" + cause.getMessage() + ")",
+        cause);
+  }
+
+  /** Runs in the background. Marks the directory so that it never opens again, then halts. */
+  private void fenceAndHalt(String reason) {
+    try {
+      storage.fence(reason);
+      post(() -> node.halt(reason, new StorageException(reason)));
+    } catch (StorageException e) {
+      post(() -> node.halt(reason, e));
+    }
+  }
+
+  /** Logs each reason once, because a rejected peer retries every few seconds. */
+  private void reportFailure(NodeId peer, String reason) {
+    if (diagnostics.recordFailure(peer, reason)) {
+      log.warn(null, reason, "peer", peer);
+    }
+  }
+
+  private final class ResultHandler implements HandshakeProtocol.Listener {
+    @Override
+    public void perform(BootstrapEffect action) {
+      if (action instanceof BootstrapEffect.Write write) {
+        saveBootstrapState(write.next());
+      } else if (action instanceof BootstrapEffect.Completed completed) {
+        cancelProgressLog.run();
+        publishStatus();
+        onBootstrapped.accept(completed.record());
+        protocol.onBootstrapped();
+      } else if (action instanceof BootstrapEffect.StayOut out) {
+        reportFailure(config.self(), out.reason());
+      } else if (action instanceof BootstrapEffect.Twins twins) {
+        reportFailure(twins.id(), "two directories of one id are connected: " + twins.addresses());
+      } else if (action instanceof BootstrapEffect.WakeAt at) {
+        cancelBootstrapTimer =
+            environment.schedule(
+                at.deadlineNanos(),
+                () -> post(() -> protocol.perform(bootstrap.time(environment.nanoTime()))));
+      } else {
+        throw new AssertionError("unhandled bootstrap action " + action);
+      }
+    }
+
+    @Override
+    public void onIdentified(NodeId id, @Nullable DirectoryState replica) {
+      if (diagnostics.recordReplica(id, replica == null ? null : replica.incarnation())) {
+        String mismatch = diagnostics.describeMismatch(id, peers.membership());
+        if (mismatch != null) {
+          log.warn(
+              null,
+              mismatch + "; if its disk was lost, replace it: see docs/operations/members.md");
+        }
+      }
+      coreInputs.accept(replicaInput(id, replica));
+    }
+
+    @Override
+    public void onRemoved(long index) {
+      onRemoved.accept(index);
+    }
+
+    @Override
+    public void onTooOld(NodeId witness, GroupWord.TooOld required) {
+      String subject = "the group, as " + witness + " says,";
+      String unsupported =
+          levels.lack(required.featureLevel(), required.applicationLevel(), subject);
+      if (unsupported != null) {
+        node.halt(unsupported, null);
+      }
+    }
+
+    @Override
+    public void onConnected(Peer peer, boolean forEntries) {
+      if (forEntries) {
+        diagnostics.clearFailures(peer.id());
+      }
+      if (forEntries || config.beatsRarely()) {
+        coreInputs.accept(new Input.Connected(peer));
+      }
+    }
+
+    @Override
+    public void onRestoredCopy(Peer witness, String reason) {
+      // Fencing is permanent, so only a current member's claim is trusted (identity 12).
+      if (peers.counts(witness.incarnation())) {
+        background.execute(() -> fenceAndHalt(reason));
+      } else {
+        reportFailure(witness.id(), reason);
+      }
+    }
+
+    @Override
+    public void onFailure(NodeId peer, String reason) {
+      reportFailure(peer, reason);
+    }
+  }
+}

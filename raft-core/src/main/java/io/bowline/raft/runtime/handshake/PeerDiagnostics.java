@@ -1,0 +1,131 @@
+package io.bowline.raft.runtime.handshake;
+
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.transport.DirectoryState;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Explains to operators why a peer is unusable. Records which replica answers for each node ID and
+ * the latest handshake failures.
+ *
+ * <p>Written by the handshake stage and read from any thread, under this object's lock.
+ */
+public final class PeerDiagnostics {
+  /**
+   * Unknown callers can claim any number of IDs, so the oldest failures beyond this are dropped.
+   */
+  static final int MAX_FAILED_PEERS = 4 * Membership.MAX_MEMBERS;
+
+  private static final String RESTORED_COPY =
+      ": it is a restored copy, which forgot what it promised; see docs/operations/copies.md";
+
+  /** Two are kept because the reasons alternate when both sides reject the handshake. */
+  private record RecentFailures(String latest, @Nullable String previous) {}
+
+  private final Map<NodeId, RecentFailures> failures = new LinkedHashMap<>();
+  private final Map<NodeId, Incarnation> answering = new LinkedHashMap<>();
+
+  /** Records a handshake failure, and returns whether it differs from the last two. */
+  synchronized boolean recordFailure(NodeId peer, String reason) {
+    RecentFailures before = failures.get(peer);
+    if (before != null && reason.equals(before.latest())) {
+      return false;
+    }
+    failures.put(peer, new RecentFailures(reason, before == null ? null : before.latest()));
+    if (failures.size() > MAX_FAILED_PEERS) {
+      failures.remove(failures.keySet().iterator().next());
+    }
+    return before == null || !reason.equals(before.previous());
+  }
+
+  public synchronized @Nullable String lastFailure(NodeId peer) {
+    RecentFailures recent = failures.get(peer);
+    return recent == null ? null : recent.latest();
+  }
+
+  synchronized void clearFailures(NodeId peer) {
+    failures.remove(peer);
+  }
+
+  /** Records the replica that answers for an ID, or null for none. Returns whether it is new. */
+  synchronized boolean recordReplica(NodeId id, @Nullable Incarnation incarnation) {
+    if (incarnation == null) {
+      answering.remove(id);
+      return false;
+    }
+    return !incarnation.equals(answering.put(id, incarnation));
+  }
+
+  /** Describes a replica that answers for a member's ID but is not that member; otherwise null. */
+  synchronized @Nullable String describeMismatch(NodeId id, Membership membership) {
+    Incarnation actual = answering.get(id);
+    Member member = membership.member(id);
+    if (actual == null
+        || member == null
+        || member.incarnation() == null
+        || membership.names(new Peer(id, actual))) {
+      return null;
+    }
+    return id
+        + " does not count: it answers with directory "
+        + actual
+        + ", the member is "
+        + member.incarnation();
+  }
+
+  /** Describes the connection to each voter other than {@code self}. */
+  public synchronized List<String> describeVoters(NodeId self, Membership membership) {
+    return membership.members().stream()
+        .filter(member -> member.role().votes() && !member.id().equals(self))
+        .map(member -> describe(member, membership))
+        .toList();
+  }
+
+  private String describe(Member member, Membership membership) {
+    NodeId id = member.id();
+    if (answering.containsKey(id)) {
+      String mismatch = describeMismatch(id, membership);
+      return mismatch != null ? mismatch : id + " is connected";
+    }
+    String failure = lastFailure(id);
+    return id
+        + " cannot be reached at "
+        + member.address()
+        + (failure == null ? "" : " (" + failure + ")");
+  }
+
+  /** Describes a peer whose boot ID cannot follow the one last seen from it. */
+  static String describeRestoredPeer(NodeId peer, DirectoryState remote, @Nullable StartPair seen) {
+    return "node "
+        + peer
+        + " at "
+        + remote.address()
+        + " started as "
+        + remote.start()
+        + " of a directory that was seen as "
+        + seen
+        + RESTORED_COPY;
+  }
+
+  /** Describes a boot ID that a peer remembers but this replica's history lacks. */
+  static String describeRestoredSelf(
+      NodeId peer, DirectoryState remote, StartPair remembered, StartPair now) {
+    return peer
+        + " at "
+        + remote.address()
+        + " remembers "
+        + remembered
+        + " of this directory, which its file does not hold (now it is "
+        + now
+        + ")"
+        + RESTORED_COPY;
+  }
+}

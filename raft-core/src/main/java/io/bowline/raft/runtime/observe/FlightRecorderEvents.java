@@ -1,0 +1,136 @@
+package io.bowline.raft.runtime.observe;
+
+import io.bowline.raft.logging.NodeLogContext;
+import jdk.jfr.Category;
+import jdk.jfr.DataAmount;
+import jdk.jfr.Description;
+import jdk.jfr.Event;
+import jdk.jfr.FlightRecorder;
+import jdk.jfr.Label;
+import jdk.jfr.Name;
+import jdk.jfr.StackTrace;
+import jdk.jfr.Threshold;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events of the flight recorder. No class of an event is loaded before somebody records: that
+ * would start the recorder's machinery in each process, and a runtime image need not have it.
+ */
+final class FlightRecorderEvents {
+  private static final boolean IS_THERE = ModuleLayer.boot().findModule("jdk.jfr").isPresent();
+
+  private FlightRecorderEvents() {}
+
+  static TimedEvent begin(TimedEvent.Kind kind, NodeLogContext node) {
+    return IS_THERE && FlightRecorder.isInitialized()
+        ? Recorded.begun(kind, node)
+        : TimedEvent.NONE;
+  }
+
+  /** A class of its own, for to verify it loads the events. */
+  private static final class Recorded {
+    static TimedEvent begun(TimedEvent.Kind kind, NodeLogContext of) {
+      OfNode event =
+          switch (kind) {
+            case ELECTION -> new Election();
+            case FSYNC -> new Fsync();
+            case APPLY -> new Apply();
+            case SNAPSHOT -> new Snapshot();
+          };
+      if (!event.isEnabled()) {
+        return TimedEvent.NONE;
+      }
+      event.group = of.group();
+      event.node = of.node();
+      event.begin();
+      return event;
+    }
+  }
+
+  /** The part that all events have. */
+  @Category("Bowline")
+  @StackTrace(false)
+  abstract static class OfNode extends Event implements TimedEvent {
+    @Label("Group")
+    @Nullable String group;
+
+    @Label("Node")
+    @Nullable String node;
+  }
+
+  @Name("bowline.Election")
+  @Label("Election")
+  @Description("From losing a leader to knowing the next one")
+  static final class Election extends OfNode {
+    @Label("Term")
+    long term;
+
+    @Label("Won")
+    boolean won;
+
+    @Override
+    public void end(long position, long amount) {
+      term = position;
+      won = amount != 0;
+      commit();
+    }
+  }
+
+  @Name("bowline.Fsync")
+  @Label("Fsync")
+  @Description("One group commit: write and fsync")
+  @Threshold("10 ms")
+  static final class Fsync extends OfNode {
+    @Label("Index")
+    long index;
+
+    @Label("Size")
+    @DataAmount
+    long bytes;
+
+    @Override
+    public void end(long position, long amount) {
+      index = position;
+      bytes = amount;
+      commit();
+    }
+  }
+
+  @Name("bowline.Apply")
+  @Label("Apply")
+  @Description("One batch in the state machine")
+  @Threshold("10 ms")
+  static final class Apply extends OfNode {
+    @Label("Index")
+    long index;
+
+    @Label("Entries")
+    long entries;
+
+    @Override
+    public void end(long position, long amount) {
+      index = position;
+      entries = amount;
+      commit();
+    }
+  }
+
+  @Name("bowline.Snapshot")
+  @Label("Snapshot")
+  @Description("A snapshot is written and read back")
+  static final class Snapshot extends OfNode {
+    @Label("Index")
+    long index;
+
+    @Label("Size")
+    @DataAmount
+    long bytes;
+
+    @Override
+    public void end(long position, long amount) {
+      index = position;
+      bytes = amount;
+      commit();
+    }
+  }
+}

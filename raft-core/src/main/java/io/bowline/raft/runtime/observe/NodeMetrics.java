@@ -1,0 +1,240 @@
+package io.bowline.raft.runtime.observe;
+
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Defines every metric of a node (docs/operations/metrics.md) and forwards its values to the user's
+ * sink. Stages report once per batch, never per entry. If the sink throws, that value is lost and
+ * the stage continues.
+ *
+ * <p>Has no mutable state; every stage calls it.
+ */
+public final class NodeMetrics {
+  /** The runtime's view of the user's metrics sink. */
+  public interface Sink {
+    /** Sets a gauge. */
+    void set(String name, long value);
+
+    /** Sets a gauge that is tagged with a peer. */
+    void set(String name, NodeId peer, long value);
+
+    /** Increments a counter. */
+    void add(String name, long delta);
+
+    /** Increments a tagged counter. */
+    default void add(String name, String tag, String value, long delta) {
+      add(name, delta);
+    }
+
+    /** Records a duration. */
+    void time(String name, long nanos);
+
+    /** Called once, after the node has stopped. */
+    default void close() {}
+  }
+
+  private static final String SOURCE = "the metrics sink";
+  private static final String LEADING = "bowline.leading";
+  private static final String LEADER_KNOWN = "bowline.leader.known";
+  private static final String READS = "bowline.reads.total";
+  private static final String VERDICTS = "bowline.sessions.verdicts.total";
+
+  private final @Nullable Sink sink;
+  private final UserCodeGuard guard;
+
+  /** With a null sink, only flight recorder events are emitted. */
+  public NodeMetrics(@Nullable Sink sink, UserCodeGuard guard) {
+    this.sink = sink;
+    this.guard = guard;
+  }
+
+  /** Publishes zeros at startup, because an alert cannot fire on a series that does not exist. */
+  public void initialize() {
+    set(LEADER_KNOWN, 0);
+    set(LEADING, 0);
+    setServing(false);
+    setSnapshotBytes(0);
+    countElections(0);
+    for (String verdict : List.of("duplicate", "expired", "over_bounds")) {
+      add(VERDICTS, "verdict", verdict, 0);
+    }
+  }
+
+  /** Starts a flight recorder event. */
+  public TimedEvent begin(TimedEvent.Kind kind) {
+    return FlightRecorderEvents.begin(kind, guard.subject());
+  }
+
+  public void close() {
+    if (sink != null) {
+      guard.call(SOURCE, sink::close);
+    }
+  }
+
+  // ---- group
+
+  public void setBootstrapped(boolean complete) {
+    set("bowline.founding.complete", complete ? 1 : 0);
+  }
+
+  void setServing(boolean serving) {
+    set("bowline.serving", serving ? 1 : 0);
+  }
+
+  public void setTerm(long term) {
+    set("bowline.term", term);
+  }
+
+  void setMemberCount(int members) {
+    set("bowline.members", members);
+  }
+
+  void setLeadership(boolean leading, boolean leaderKnown) {
+    set(LEADING, leading ? 1 : 0);
+    set(LEADER_KNOWN, leaderKnown ? 1 : 0);
+  }
+
+  public void countElections(int count) {
+    add("bowline.elections.total", count);
+  }
+
+  // ---- requests
+
+  public void countAppendedProposals(int count) {
+    add("bowline.proposals.appended.total", count);
+  }
+
+  public void countRefusedProposals(int count) {
+    add("bowline.proposals.refused.total", count);
+  }
+
+  public void countReads(int linearizable, int lease, int anyMember, int atLeast, int atMostOld) {
+    addIfNonZero(READS, "mode", "linearizable", linearizable);
+    addIfNonZero(READS, "mode", "lease", lease);
+    addIfNonZero(READS, "mode", "any_member", anyMember);
+    addIfNonZero(READS, "mode", "at_least", atLeast);
+    addIfNonZero(READS, "mode", "at_most_old", atMostOld);
+  }
+
+  public void countRefusals(String reason, long count) {
+    add("bowline.refusals.total", "reason", reason, count);
+  }
+
+  public void setWaitingRequests(int proposals, int reads, long bytes) {
+    set("bowline.waiting.proposals", proposals);
+    set("bowline.waiting.reads", reads);
+    set("bowline.waiting.bytes", bytes);
+  }
+
+  // ---- replication and log
+
+  public void countDroppedMessages(long count) {
+    add("bowline.messages.dropped.total", count);
+  }
+
+  public void setCommitIndex(long index) {
+    set("bowline.commit.index", index);
+  }
+
+  void recordCommitLatency(long nanos) {
+    time("bowline.replication.seconds", nanos);
+  }
+
+  public void setPeerProgress(
+      NodeId peer, long lagEntries, long lagBytes, long inflightBytes, long state) {
+    set("bowline.peer.lag.entries", peer, lagEntries);
+    set("bowline.peer.lag.bytes", peer, lagBytes);
+    set("bowline.peer.inflight.bytes", peer, inflightBytes);
+    set("bowline.peer.state", peer, state);
+  }
+
+  public void countWrittenBytes(long bytes) {
+    add("bowline.log.written.bytes", bytes);
+  }
+
+  public void recordFsync(long nanos) {
+    time("bowline.log.fsync.seconds", nanos);
+  }
+
+  public void setLogBytes(long bytes) {
+    set("bowline.log.bytes", bytes);
+  }
+
+  public void setCacheBytes(long bytes) {
+    set("bowline.log.cache.bytes", bytes);
+  }
+
+  // ---- apply and snapshots
+
+  public void setApplyIndex(long index) {
+    set("bowline.apply.index", index);
+  }
+
+  public void recordApply(long nanos) {
+    time("bowline.apply.seconds", nanos);
+  }
+
+  /** Counts the commands that were applied, and those that their session rejected. */
+  public void countCommands(long applied, int duplicates, int expired, int overBounds) {
+    add("bowline.apply.commands.total", applied);
+    addIfNonZero(VERDICTS, "verdict", "duplicate", duplicates);
+    addIfNonZero(VERDICTS, "verdict", "expired", expired);
+    addIfNonZero(VERDICTS, "verdict", "over_bounds", overBounds);
+  }
+
+  public void setSessions(int open, long hash) {
+    set("bowline.sessions.open", open);
+    set("bowline.sessions.hash", hash >>> 12); // a double holds 52 bits exactly
+  }
+
+  public void setSnapshotBytes(long bytes) {
+    set("bowline.snapshot.bytes", bytes);
+  }
+
+  public void recordSnapshot(long index, long bytes, long nanos) {
+    set("bowline.snapshot.index", index);
+    setSnapshotBytes(bytes);
+    time("bowline.snapshot.seconds", nanos);
+  }
+
+  // ---- guarded calls of the sink
+
+  private void set(String name, long value) {
+    if (sink != null) {
+      guard.call(SOURCE, () -> sink.set(name, value));
+    }
+  }
+
+  private void set(String name, NodeId peer, long value) {
+    if (sink != null) {
+      guard.call(SOURCE, () -> sink.set(name, peer, value));
+    }
+  }
+
+  private void add(String name, long delta) {
+    if (sink != null) {
+      guard.call(SOURCE, () -> sink.add(name, delta));
+    }
+  }
+
+  private void add(String name, String tag, String value, long delta) {
+    if (sink != null) {
+      guard.call(SOURCE, () -> sink.add(name, tag, value, delta));
+    }
+  }
+
+  private void addIfNonZero(String name, String tag, String value, long delta) {
+    if (delta != 0) {
+      add(name, tag, value, delta);
+    }
+  }
+
+  private void time(String name, long nanos) {
+    if (sink != null) {
+      guard.call(SOURCE, () -> sink.time(name, nanos));
+    }
+  }
+}

@@ -1,0 +1,318 @@
+package io.bowline.raft.runtime.observe;
+
+import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.core.Effect;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.RaftEvent;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.observe.NodeEventListener.LeaderView;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.transport.Transport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes a node's state changes to the log, the metrics, event subscribers, the user's listener
+ * and the transport, and keeps the latest values for status queries.
+ *
+ * <p>Updated by the Raft stage, except where a method says otherwise. Each field has a single
+ * writer, and the accessors may be called from any thread.
+ */
+public final class NodeObserver {
+  /** The number and the sum of the sampled latencies from append to commit. */
+  public record CommitTimes(long count, long nanos) {}
+
+  private final GroupId group;
+  private final Transport transport;
+  private final RaftStorage storage;
+  private final NodeEventListener listener;
+  private final NodeMetrics metrics;
+  private final int applicationLevel;
+  private final UserCodeGuard guard;
+  private final GuardedLogger log;
+  private final EventFeed feed;
+
+  private volatile LeaderView view = LeaderView.NONE;
+  private volatile HealthState.@Nullable Trouble trouble = HealthState.Trouble.NO_LEADER;
+  private volatile CommitTimes commitTimes = new CommitTimes(0, 0);
+  private volatile long quiescencePeriod;
+  private volatile int sessionCount;
+
+  /** The flight recorder event that lasts while no leader is known. */
+  private TimedEvent election = TimedEvent.NONE;
+
+  private long lastTermWithLeader;
+
+  public NodeObserver(
+      GroupId group,
+      Transport transport,
+      RaftStorage storage,
+      GuardedEnvironment world,
+      NodeEventListener listener,
+      NodeMetrics metrics,
+      int applicationLevel) {
+    this.group = group;
+    this.transport = transport;
+    this.storage = storage;
+    this.listener = listener;
+    this.metrics = metrics;
+    this.applicationLevel = applicationLevel;
+    this.guard = world.foreign();
+    this.log = world.log(NodeObserver.class);
+    this.feed = new EventFeed(world);
+    guard.subject().term(storage.ballot().term());
+  }
+
+  // ---- status
+
+  /** The node's event stream. */
+  public EventFeed events() {
+    return feed;
+  }
+
+  /** The sequence number of the current period of quiescence, from 1; 0 while the node is awake. */
+  public long quiescencePeriod() {
+    return quiescencePeriod;
+  }
+
+  /** The number of open sessions as of the last applied entry. */
+  public int sessionCount() {
+    return sessionCount;
+  }
+
+  /** Why the node is not serving, or null if it is. */
+  public @Nullable String notServingReason() {
+    HealthState.Trouble current = trouble;
+    return current == null ? null : current.meaning();
+  }
+
+  /** Commit latency, sampled once per replication round while this node leads. */
+  public CommitTimes commitTimes() {
+    return commitTimes;
+  }
+
+  /** Queries the file system for free space; {@link Long#MAX_VALUE} if it is unknown. */
+  public long usableBytes() {
+    return storage.usableBytes();
+  }
+
+  /** The incarnation of this replica. */
+  public Incarnation incarnation() {
+    return storage.identity().incarnation();
+  }
+
+  /** The highest application level that this process supports. */
+  public int applicationLevel() {
+    return applicationLevel;
+  }
+
+  public LeaderView view() {
+    return view;
+  }
+
+  public void setQuiescencePeriod(long period) {
+    quiescencePeriod = period;
+  }
+
+  /** Called by the apply stage. */
+  public void setSessionCount(int count) {
+    sessionCount = count;
+  }
+
+  public void recordCommitLatency(long nanos) {
+    metrics.recordCommitLatency(nanos);
+    CommitTimes before = commitTimes;
+    commitTimes = new CommitTimes(before.count() + 1, before.nanos() + nanos);
+  }
+
+  // ---- startup and shutdown
+
+  /** Called by the handshake stage. */
+  public void onBootstrapped(Membership initial) {
+    log.info("the group is founded, this node is complete", "founding", FoundingId.of(initial));
+  }
+
+  /** Called by the thread that creates the core, before the Raft stage steps it. */
+  public void onCoreStarted(CoreStatus core) {
+    RecoveryReport recovery = storage.report();
+    long compacted = storage.log().before().index();
+    long last = core.last().index();
+    log.info(
+        last == 0 && core.term() == 0 ? "started" : "resumed",
+        "members",
+        core.effective().describe(),
+        "log",
+        last == compacted ? "empty behind " + last : (compacted + 1) + " to " + last,
+        "committed",
+        core.commitIndex(),
+        "segmentsRead",
+        recovery.segments(),
+        "tornBytes",
+        recovery.tornBytes(),
+        "findings",
+        recovery.findings().isEmpty() ? null : recovery.findings());
+    metrics.setTerm(core.term());
+    metrics.setMemberCount(core.effective().members().size());
+    election = metrics.begin(TimedEvent.Kind.ELECTION);
+    listener.membershipChanged(core.effective());
+  }
+
+  /** Reports the node as a follower without a leader. {@code haltReason} is null after a close. */
+  public void onStopped(@Nullable String haltReason, @Nullable Throwable cause, long lastApplied) {
+    if (haltReason != null) {
+      log.error(cause, "node halted: " + haltReason);
+      feed.tell(RaftEvent.Kind.HEALTH, "halted: " + haltReason);
+    } else {
+      log.info("stopped", "applied", lastApplied);
+    }
+    metrics.setLeadership(false, false);
+    listener.roleChanged(NodeRole.FOLLOWER, view.term(), null);
+  }
+
+  // ---- leadership
+
+  /** Reports a change of role, term or known leader. */
+  public void onRoleChanged(Effect.RoleChanged change, @Nullable String leaderAddress) {
+    LeaderView before = view;
+    view = new LeaderView(change.role(), change.term(), change.leader(), leaderAddress);
+    guard.subject().term(change.term());
+    log.info("role changed", "role", change.role(), "leader", change.leader());
+    updateLeadershipMetrics(before, view);
+    feed.tell(
+        RaftEvent.Kind.LEADERSHIP,
+        change.role().name().toLowerCase(Locale.ROOT)
+            + " in term "
+            + change.term()
+            + ", leader "
+            + (change.leader() == null ? "unknown" : change.leader()));
+    listener.roleChanged(change.role(), change.term(), change.leader());
+  }
+
+  private void updateLeadershipMetrics(LeaderView before, LeaderView after) {
+    boolean leading = after.role() == NodeRole.LEADER;
+    metrics.setTerm(after.term());
+    metrics.setLeadership(leading, after.leader() != null);
+    if (after.leader() != null && (before.leader() == null || before.term() != after.term())) {
+      // Regaining contact with the leader of the same term is not an election.
+      metrics.countElections(after.term() == lastTermWithLeader ? 0 : 1);
+      lastTermWithLeader = after.term();
+      election.end(after.term(), leading ? 1 : 0);
+      election = TimedEvent.NONE;
+    } else if (after.leader() == null && before.leader() != null) {
+      election = metrics.begin(TimedEvent.Kind.ELECTION);
+    }
+  }
+
+  public void setLeaderAddress(@Nullable String address) {
+    LeaderView before = view;
+    view = new LeaderView(before.role(), before.term(), before.leader(), address);
+  }
+
+  public void onTransferStarted(String reason) {
+    log.info("hands over the leadership: " + reason);
+    feed.tell(RaftEvent.Kind.LEADERSHIP, "hands over: " + reason);
+  }
+
+  /** Warns that no leader is known. {@code voters} describes the connection to each other voter. */
+  public void onLeaderless(long seconds, List<String> voters, boolean isVoter) {
+    List<String> details = new ArrayList<>(voters);
+    if (!isVoter) {
+      details.add("this node is no voter");
+    }
+    details.add("see docs/operations/no-leader.md");
+    warn("no leader for " + seconds + " s: " + String.join("; ", details));
+  }
+
+  // ---- membership
+
+  public void onMembershipChanged(long index, Membership membership) {
+    log.info("members changed", "index", index, "members", membership.describe());
+    metrics.setMemberCount(membership.members().size());
+    listener.membershipChanged(membership);
+    feed.tell(
+        RaftEvent.Kind.MEMBERSHIP,
+        "index " + index + ": " + String.join(", ", membership.describe()));
+  }
+
+  public void onRemoved(long index) {
+    warn(
+        "this node was removed from group "
+            + group
+            + " at index "
+            + index
+            + ": it serves nobody and may be stopped; see docs/operations/members.md");
+    listener.removed(index);
+    feed.tell(RaftEvent.Kind.MEMBERSHIP, "this node was removed at index " + index);
+  }
+
+  // ---- health
+
+  /**
+   * Has the transport reset the streams to a peer that sent an invalid message or went silent. A
+   * silent peer keeps its streams while it still answers for other groups, which share them.
+   */
+  public void resetStreams(Effect.Reset reset) {
+    Peer peer = reset.peer();
+    guard.call(
+        "the transport",
+        () -> {
+          boolean close = !reset.isSilent() || !transport.isAnsweredBy(peer.id());
+          log.warn(
+              null,
+              "streams of "
+                  + peer.id()
+                  + (close ? " are ended: " : " stay for other groups: ")
+                  + reset.reason(),
+              "peer",
+              peer);
+          if (close) {
+            transport.reset(group, peer, reset.reason());
+          }
+        });
+  }
+
+  /** Reports a message that contradicts entries committed on this node (durability P4). */
+  public void onContradiction(String reason) {
+    log.error(null, "the group is unhealthy: " + reason + "; see docs/operations/contradiction.md");
+  }
+
+  public void onDiskFull() {
+    warn("no room on the disk for another segment: proposals are refused until there is");
+  }
+
+  /** Called by the apply stage when only a leader's snapshot can restore the state machine. */
+  public void onStateLost() {
+    warn("no snapshot of this node is whole, and its log begins later: it waits for a leader's");
+  }
+
+  /** Reports why the node is not serving, or with null that it is serving. */
+  public void onHealthChanged(HealthState.@Nullable Trouble current) {
+    if (current == HealthState.Trouble.DISK_STALLED || current == HealthState.Trouble.APPLY_STUCK) {
+      warn("does not serve: " + current.meaning());
+    }
+    boolean diskProblem =
+        current == HealthState.Trouble.DISK_FULL || current == HealthState.Trouble.DISK_STALLED;
+    trouble = current;
+    feed.tell(
+        diskProblem ? RaftEvent.Kind.DISK : RaftEvent.Kind.HEALTH,
+        current == null ? "serves" : "does not serve: " + current.meaning());
+    boolean serving = current == null;
+    metrics.setServing(serving);
+    guard.call("the transport", () -> transport.health(group, serving));
+    listener.serving(serving);
+  }
+
+  private void warn(String message) {
+    log.warn(null, message);
+  }
+}

@@ -1,0 +1,64 @@
+package io.bowline.raft.runtime.observe;
+
+import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.model.NodeId;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
+
+/**
+ * The figures of a leader's peers, told four times a second at most: they need a picture of the
+ * core, and a turn may take less than that costs. A node that leads no more tells zeros once, so
+ * that an old lag does not stand there for ever. Raft stage.
+ */
+public final class PeerMetricsSampler {
+  private static final long PAUSE_NANOS = 250_000_000;
+
+  private final NodeMetrics metrics;
+  private final LongUnaryOperator bytesFrom;
+  private Set<NodeId> told = Set.of();
+  private boolean begun;
+  private long toldAt;
+
+  /** {@code bytesFrom} says what the log holds from an index on. */
+  public PeerMetricsSampler(NodeMetrics metrics, LongUnaryOperator bytesFrom) {
+    this.bytesFrom = bytesFrom;
+    this.metrics = metrics;
+  }
+
+  /** At the end of a turn. */
+  public void turned(long now, Supplier<CoreStatus> core) {
+    if (!begun || now - toldAt >= PAUSE_NANOS) {
+      begun = true;
+      toldAt = now;
+      tell(core.get());
+    }
+  }
+
+  private void tell(CoreStatus core) {
+    Set<NodeId> peers = new LinkedHashSet<>();
+    for (CoreStatus.Replication to : core.peers()) {
+      NodeId peer = to.to().id();
+      peers.add(peer);
+      long lag = Math.max(0, core.last().index() - to.matchIndex());
+      long lagBytes = lag == 0 ? 0 : bytesFrom.applyAsLong(to.matchIndex() + 1);
+      metrics.setPeerProgress(peer, lag, lagBytes, to.inflightBytes(), number(to.state()));
+    }
+    for (NodeId peer : told) {
+      if (!peers.contains(peer)) {
+        metrics.setPeerProgress(peer, 0, 0, 0, 0);
+      }
+    }
+    told = peers;
+  }
+
+  private static long number(String state) {
+    return switch (state) {
+      case "probe" -> 1;
+      case "replicate" -> 2;
+      case "snapshot" -> 3;
+      default -> throw new AssertionError("no number for state " + state);
+    };
+  }
+}

@@ -1,0 +1,96 @@
+package io.bowline.raft.runtime.observe;
+
+import io.bowline.raft.logging.LogThrottle;
+import io.bowline.raft.model.RaftEvent;
+import io.bowline.raft.model.Refusal;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Counts the refusals that callers were given, by their reason. Safe from any thread. */
+public final class RefusalCounters {
+  private static final List<Class<?>> KINDS = List.of(Refusal.class.getPermittedSubclasses());
+
+  /** Such as {@code not_leader}. */
+  private static final List<String> REASONS =
+      KINDS.stream()
+          .map(
+              kind ->
+                  kind.getSimpleName().replaceAll("(?<=.)([A-Z])", "_$1").toLowerCase(Locale.ROOT))
+          .toList();
+
+  private static final long TOLD_AGAIN_NANOS = 1_000_000_000L;
+
+  /** So many of a reason since the start, and the last of them. */
+  public record Sum(String reason, long count, Refusal last) {}
+
+  private final AtomicLongArray counts = new AtomicLongArray(KINDS.size());
+  private final AtomicReferenceArray<@Nullable Refusal> last =
+      new AtomicReferenceArray<>(KINDS.size());
+  private final EventFeed events;
+  private final LongSupplier clock;
+  private volatile boolean any;
+
+  // Of the raft stage.
+  private final long[] measured = new long[KINDS.size()];
+  private final LogThrottle[] throttles = new LogThrottle[KINDS.size()];
+
+  public RefusalCounters(EventFeed events, LongSupplier clock) {
+    this.events = events;
+    this.clock = clock;
+    Arrays.setAll(throttles, kind -> new LogThrottle(TOLD_AGAIN_NANOS));
+  }
+
+  /** One more. */
+  public void count(Refusal refusal) {
+    int kind = KINDS.indexOf(refusal.getClass());
+    last.lazySet(kind, refusal);
+    counts.incrementAndGet(kind);
+    any = true;
+  }
+
+  /** Of each reason that was given. */
+  public List<Sum> sums() {
+    List<Sum> sums = new ArrayList<>();
+    for (int kind = 0; kind < KINDS.size(); kind++) {
+      long count = counts.get(kind);
+      if (count > 0) {
+        sums.add(new Sum(REASONS.get(kind), count, Objects.requireNonNull(last.get(kind))));
+      }
+    }
+    return sums;
+  }
+
+  /** Tells those since the last time; once a turn. */
+  public void measure(NodeMetrics metrics) {
+    if (any) {
+      any = false;
+      for (int kind = 0; kind < REASONS.size(); kind++) {
+        long count = counts.get(kind);
+        if (count > measured[kind]) {
+          metrics.countRefusals(REASONS.get(kind), count - measured[kind]);
+          measured[kind] = count;
+          tell(kind);
+        }
+      }
+    }
+  }
+
+  private void tell(int kind) {
+    if (events.isFollowed()
+        && throttles[kind].acquire(clock.getAsLong()) != LogThrottle.SUPPRESSED) {
+      events.tell(
+          RaftEvent.Kind.REFUSAL,
+          String.valueOf(last.get(kind)).replace("[]", "")
+              + ", "
+              + measured[kind]
+              + " since the start");
+    }
+  }
+}

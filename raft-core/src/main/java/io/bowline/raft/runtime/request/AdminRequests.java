@@ -1,0 +1,198 @@
+package io.bowline.raft.runtime.request;
+
+import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.core.Input;
+import io.bowline.raft.model.CatchUp;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks membership changes and leadership transfers from submission until the core reports their
+ * outcome.
+ *
+ * <p>Each receiver is called exactly once: on the callback executor, or on the calling thread if
+ * the node has already stopped.
+ *
+ * <p>Requests may be submitted and cancelled from any thread. The Raft stage owns the tables.
+ */
+public final class AdminRequests {
+  /** The ticket for a core input whose outcome nobody waits for. */
+  public static final long NO_TICKET = 0;
+
+  /**
+   * The parameters of a membership change.
+   *
+   * @param readIndex index of the membership that the change is based on; empty for the current one
+   * @param progress receives catch-up progress on the callback executor
+   */
+  public record MembershipRequest(
+      List<MemberChange> changes,
+      OptionalLong readIndex,
+      boolean force,
+      long withinNanos,
+      long withinBytes,
+      Consumer<CatchUp> progress) {}
+
+  /** A request and the receiver of its outcome, on their way to the Raft stage. */
+  public sealed interface Request {
+    /** Notifies the receiver, on the calling thread, that this node cannot serve the request. */
+    void refuse(String reason);
+  }
+
+  private record Change(MembershipRequest parameters, Consumer<MembershipOutcome> receiver)
+      implements Request {
+    @Override
+    public void refuse(String reason) {
+      receiver.accept(new MembershipOutcome.Refused(MembershipOutcome.Reason.NOT_SERVED, reason));
+    }
+  }
+
+  private record Transfer(@Nullable NodeId target, Consumer<TransferOutcome> receiver)
+      implements Request {
+    @Override
+    public void refuse(String reason) {
+      receiver.accept(new TransferOutcome.Refused(TransferOutcome.Reason.NOT_SERVED, reason, null));
+    }
+  }
+
+  /** {@code queuedReports} counts the progress reports that wait for the callback executor. */
+  private record ActiveChange(Change change, long readIndex, AtomicInteger queuedReports) {}
+
+  private final Consumer<Request> raftStage;
+  private final Consumer<Input> coreInputs;
+  private final Executor callbacks;
+  private final UserCodeGuard guard;
+  private final Map<Long, ActiveChange> changes = new LinkedHashMap<>();
+  private final Map<Long, Transfer> transfers = new LinkedHashMap<>();
+  private long lastTicket = NO_TICKET;
+  private volatile boolean changingMembers;
+  private volatile @Nullable String stopReason;
+
+  /** {@code raftStage} must queue each request for {@link #start}. */
+  public AdminRequests(
+      GuardedEnvironment world, Consumer<Request> raftStage, Consumer<Input> coreInputs) {
+    this.raftStage = raftStage;
+    this.coreInputs = coreInputs;
+    this.callbacks = world.executor(NodeEnvironment.Stage.CALLBACK);
+    this.guard = world.foreign();
+  }
+
+  /** Submits a membership change. */
+  public void changeMembers(MembershipRequest request, Consumer<MembershipOutcome> receiver) {
+    submit(new Change(request, receiver));
+  }
+
+  /** Submits a leadership transfer. With a null target the core picks the best voter. */
+  public void transferLeadership(@Nullable NodeId target, Consumer<TransferOutcome> receiver) {
+    submit(new Transfer(target, receiver));
+  }
+
+  /** Cancels the membership change in progress, unless it has gone too far to be cancelled. */
+  public void cancelChange() {
+    coreInputs.accept(new Input.CancelChange());
+  }
+
+  /** Whether a membership change submitted on this node is in progress. */
+  public boolean isChangingMembers() {
+    return changingMembers;
+  }
+
+  private void submit(Request request) {
+    String reason = stopReason;
+    if (reason != null) {
+      request.refuse(reason);
+    } else {
+      raftStage.accept(request);
+    }
+  }
+
+  // ---- Raft stage
+
+  /** Registers the request and returns its core input, or refuses it and returns null. */
+  public @Nullable Input start(Request request, boolean bootstrapped, Supplier<CoreStatus> status) {
+    if (stopReason != null || !bootstrapped) {
+      String reason = stopReason != null ? stopReason : "the group is not founded here";
+      callbacks.execute(() -> request.refuse(reason));
+      return null;
+    }
+    long ticket = ++lastTicket;
+    if (request instanceof Transfer transfer) {
+      transfers.put(ticket, transfer);
+      return new Input.Transfer(ticket, transfer.target());
+    }
+    Change change = (Change) request;
+    MembershipRequest parameters = change.parameters();
+    long readIndex = parameters.readIndex().orElseGet(() -> status.get().membershipIndex());
+    changes.put(ticket, new ActiveChange(change, readIndex, new AtomicInteger()));
+    changingMembers = true;
+    return new Input.ChangeMembers(
+        ticket,
+        readIndex,
+        parameters.force(),
+        parameters.withinNanos(),
+        parameters.withinBytes(),
+        parameters.changes());
+  }
+
+  /** Reports a new member's catch-up progress. Reports are dropped if the callback falls behind. */
+  public void reportProgress(long ticket, CatchUp progress) {
+    ActiveChange active = changes.get(ticket);
+    if (active != null && active.queuedReports().get() < Membership.MAX_MEMBERS) {
+      Consumer<CatchUp> listener = active.change().parameters().progress();
+      active.queuedReports().incrementAndGet();
+      callbacks.execute(
+          () -> {
+            active.queuedReports().decrementAndGet();
+            guard.call("the progress listener", () -> listener.accept(progress));
+          });
+    }
+  }
+
+  public void completeChange(long ticket, MembershipOutcome outcome) {
+    ActiveChange active = changes.remove(ticket);
+    changingMembers = !changes.isEmpty();
+    if (active != null) {
+      deliver(active.change().receiver(), outcome);
+    }
+  }
+
+  public void completeTransfer(long ticket, TransferOutcome outcome) {
+    Transfer transfer = transfers.remove(ticket);
+    if (transfer != null) {
+      deliver(transfer.receiver(), outcome);
+    }
+  }
+
+  /** Completes the requests in progress as unknown, and refuses all later ones. */
+  public void stop(String reason) {
+    stopReason = reason;
+    for (ActiveChange active : changes.values()) {
+      deliver(
+          active.change().receiver(), new MembershipOutcome.Unknown(active.readIndex(), reason));
+    }
+    for (Transfer transfer : transfers.values()) {
+      deliver(transfer.receiver(), new TransferOutcome.Unknown(reason));
+    }
+    changes.clear();
+    transfers.clear();
+  }
+
+  private <T> void deliver(Consumer<T> receiver, T outcome) {
+    callbacks.execute(() -> receiver.accept(outcome));
+  }
+}

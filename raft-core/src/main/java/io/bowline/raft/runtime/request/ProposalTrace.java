@@ -1,0 +1,53 @@
+package io.bowline.raft.runtime.request;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.TraceContext;
+import io.bowline.raft.model.Tracer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The times of one traced proposal; each stage notes its own, and the tracer hears of all at the
+ * end.
+ */
+public final class ProposalTrace {
+  private final TraceContext parent;
+  private final long arrivedNanos;
+  private final List<Tracer.Step> steps = new ArrayList<>(3);
+  private long index;
+  private long appendedNanos;
+
+  ProposalTrace(TraceContext parent, long nowNanos) {
+    this.parent = parent;
+    this.arrivedNanos = nowNanos;
+  }
+
+  TraceContext parent() {
+    return parent;
+  }
+
+  synchronized void appended(long at, long nowNanos) {
+    index = at;
+    appendedNanos = nowNanos;
+  }
+
+  synchronized long index() {
+    return index;
+  }
+
+  /** A step that began when the entry was appended is over. */
+  synchronized void reached(String step, long nowNanos) {
+    steps.add(new Tracer.Step(step, appendedNanos - arrivedNanos, nowNanos - arrivedNanos));
+  }
+
+  public synchronized void applied(long fromNanos, long toNanos) {
+    steps.add(new Tracer.Step("apply", fromNanos - arrivedNanos, toNanos - arrivedNanos));
+  }
+
+  synchronized Tracer.Steps ended(
+      GroupId group, NodeId node, long nowNanos, @Nullable String failure) {
+    return new Tracer.Steps(group, node, index, nowNanos - arrivedNanos, steps, failure);
+  }
+}

@@ -1,0 +1,176 @@
+package io.bowline.raft.runtime.request;
+
+import io.bowline.raft.core.Input;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.exec.DeadlineTimer;
+import io.bowline.raft.runtime.observe.NodeMetrics;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks proposals from the mailbox until their outcome is known.
+ *
+ * <p>The proposals of one loop iteration become a single core input. Once appended they move to
+ * {@link PendingProposals}, where the apply stage completes them. They stay there after the leader
+ * steps down, because their entries may still commit.
+ *
+ * <p>During a leadership transfer new proposals are deferred instead of refused (protocol 28).
+ * Afterwards they are appended, or refused with a redirect to the new leader. {@link
+ * AdmissionControl} bounds their number and size.
+ *
+ * <p>Owned by the Raft stage. Not thread-safe.
+ */
+public final class ProposalTracker {
+  /** Limits how much of the deferred queue one loop iteration submits. */
+  private static final long MAX_RESUMED_BYTES = 4 << 20;
+
+  /** A core input and the proposals that it stands for. */
+  public record Batch(Input.Propose input, List<Proposal> proposals) {}
+
+  private final PendingProposals pending;
+  private final CompletionBatch outcomes;
+  private final LongSupplier tickets;
+  private final DeadlineTimer deadlines;
+  private final NodeMetrics metrics;
+  private final Runnable requestIteration;
+  private final ArrayDeque<Proposal> deferred = new ArrayDeque<>();
+
+  /** The proposals of the current iteration. */
+  private List<Proposal> collected = new ArrayList<>();
+
+  private boolean transferring;
+
+  /** {@code deadlines} must call {@link #expire} when it fires. */
+  public ProposalTracker(
+      PendingProposals pending,
+      CompletionBatch outcomes,
+      LongSupplier tickets,
+      DeadlineTimer deadlines,
+      NodeMetrics metrics,
+      Runnable requestIteration) {
+    this.pending = pending;
+    this.outcomes = outcomes;
+    this.tickets = tickets;
+    this.deadlines = deadlines;
+    this.metrics = metrics;
+    this.requestIteration = requestIteration;
+  }
+
+  public void add(List<? extends Proposal> proposals) {
+    collected.addAll(proposals);
+  }
+
+  /** The proposals to submit now, or null. {@link #onBatchStepped} must follow each batch. */
+  public @Nullable Batch nextBatch(long now) {
+    if (isDeferring()) {
+      deferOrResume();
+    }
+    collected.removeIf(proposal -> refuseIfExpired(proposal, now));
+    if (collected.isEmpty()) {
+      return null;
+    }
+    long bytes = 0;
+    for (Proposal proposal : collected) {
+      bytes += proposal.payloadBytes();
+    }
+    return new Batch(new Input.Propose(tickets.getAsLong(), collected.size(), bytes), collected);
+  }
+
+  /** New proposals queue after the deferred ones even once the transfer is over, to keep order. */
+  private void deferOrResume() {
+    collected.forEach(proposal -> deadlines.by(proposal.deadlineNanos));
+    deferred.addAll(collected);
+    collected.clear();
+    if (transferring) {
+      return;
+    }
+    long bytes = 0;
+    while (!deferred.isEmpty() && bytes < MAX_RESUMED_BYTES) {
+      bytes += deferred.element().heldBytes();
+      collected.add(deferred.remove());
+    }
+    if (!deferred.isEmpty()) {
+      requestIteration.run();
+    }
+  }
+
+  /** Records that the core appended the proposals at consecutive indexes from {@code first}. */
+  public void onAppended(EntryId first, List<? extends Proposal> proposals) {
+    pending.add(first, proposals);
+  }
+
+  /** Finishes the current batch. {@code refusal} is null if the core appended it. */
+  public void onBatchStepped(@Nullable Refusal refusal) {
+    List<Proposal> batch = collected;
+    collected = new ArrayList<>(); // PendingProposals keeps the old list
+    if (refusal != null) {
+      refuse(batch, refusal);
+      return;
+    }
+    metrics.countAppendedProposals(batch.size());
+    for (Proposal proposal : batch) {
+      deadlines.by(proposal.deadlineNanos);
+    }
+  }
+
+  public void setTransferring(boolean inProgress) {
+    transferring = inProgress;
+    if (!inProgress) {
+      requestIteration.run(); // resumes the deferred proposals
+    }
+  }
+
+  /** Whether a leadership transfer is in progress or has left proposals still to be submitted. */
+  public boolean isDeferring() {
+    return transferring || !deferred.isEmpty();
+  }
+
+  /** Whether any appended proposal has yet to be applied or overwritten. */
+  public boolean hasPending() {
+    return !pending.isEmpty();
+  }
+
+  /** Completes expired proposals. Returns the next deadline, or {@link DeadlineTimer#NEVER}. */
+  public long expire(long now) {
+    long next = pending.expire(now, outcomes);
+    deferred.removeIf(proposal -> refuseIfExpired(proposal, now));
+    for (Proposal proposal : deferred) {
+      next = Math.min(next, proposal.deadlineNanos);
+    }
+    return next;
+  }
+
+  private boolean refuseIfExpired(Proposal proposal, long now) {
+    if (proposal.deadlineNanos - now > 0) {
+      return false;
+    }
+    outcomes.refused(proposal, new Refusal.TimedOut("it waited for the raft stage too long"));
+    outcomes.settled(proposal);
+    return true;
+  }
+
+  private void refuse(Collection<Proposal> proposals, Refusal refusal) {
+    metrics.countRefusedProposals(proposals.size());
+    for (Proposal proposal : proposals) {
+      outcomes.refused(proposal, refusal);
+      outcomes.settled(proposal);
+    }
+  }
+
+  /** Completes appended proposals as unknown and refuses all others. */
+  public void stop(Refusal refusal, String unknownOutcome) {
+    // Order matters: a step that threw may have left appended proposals in the collected list, and
+    // those must not be reported as refused.
+    pending.abandon(unknownOutcome, outcomes);
+    refuse(collected, refusal);
+    collected.clear();
+    refuse(deferred, refusal);
+    deferred.clear();
+    transferring = false;
+  }
+}

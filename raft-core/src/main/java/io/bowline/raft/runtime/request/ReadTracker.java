@@ -1,0 +1,347 @@
+package io.bowline.raft.runtime.request;
+
+import io.bowline.raft.core.Input;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.exec.DeadlineTimer;
+import io.bowline.raft.runtime.observe.NodeMetrics;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks reads and watches from the mailbox until they are answered, refused or expire.
+ *
+ * <p>A read waits first for the core to confirm its read index, and then for the apply stage to
+ * reach that index. The reads of one loop iteration share one core input per mode.
+ *
+ * <p>A <em>member read</em> is one that any member can serve (protocol 33, 34). Its index comes
+ * from the client, from a recent ReadIndex response or from a new ReadIndex request. It stays here
+ * until that index is committed and durable locally, because the apply stage answers in order and
+ * one read of a distant index would block all others.
+ *
+ * <p>Owned by the Raft stage. Not thread-safe.
+ */
+public final class ReadTracker {
+  private record IndexedRead(Query query, long index) {}
+
+  private final CompletionBatch outcomes;
+  private final LongSupplier tickets;
+  private final DeadlineTimer deadlines;
+  private final NodeMetrics metrics;
+  private final Consumer<WaitingReads.Ready> applyStage;
+  private final LongSupplier lastApplied;
+
+  /** The reads of the current iteration. */
+  private final List<Query> collected = new ArrayList<>();
+
+  /** Reads and watches that wait for the core, by ticket. */
+  private final Map<Long, List<Query>> unconfirmed = new LinkedHashMap<>();
+
+  /** Reads that the apply stage holds and will settle. Kept here to enforce their deadlines. */
+  private final List<List<Query>> confirmed = new ArrayList<>();
+
+  /** When each outstanding ReadIndex request for member reads was submitted, by ticket. */
+  private final Map<Long, Long> requestedAt = new LinkedHashMap<>();
+
+  /** Member reads whose index is above {@link #applicableIndex}. */
+  private final PriorityQueue<IndexedRead> awaitingCommit =
+      new PriorityQueue<>(Comparator.comparingLong(IndexedRead::index));
+
+  /** Member reads that go to the apply stage at the end of this iteration. */
+  private List<Query> ready = new ArrayList<>();
+
+  /** The highest index that a read in {@link #ready} needs. */
+  private long readyIndex;
+
+  /** The highest index that is both committed and durable on this node. */
+  private long applicableIndex;
+
+  /** Every write acknowledged before {@link #freshAt} is at or below this index; 0 if unknown. */
+  private long freshIndex;
+
+  private long freshAt;
+
+  /** Whether to send a ReadIndex request even though no read waits for its response. */
+  private boolean refreshWanted;
+
+  private @Nullable FoundingId bootstrapId;
+
+  /** {@code deadlines} must call {@link #expire} when it fires. */
+  public ReadTracker(
+      CompletionBatch outcomes,
+      LongSupplier tickets,
+      DeadlineTimer deadlines,
+      NodeMetrics metrics,
+      Consumer<WaitingReads.Ready> applyStage,
+      LongSupplier lastApplied) {
+    this.outcomes = outcomes;
+    this.tickets = tickets;
+    this.deadlines = deadlines;
+    this.metrics = metrics;
+    this.applyStage = applyStage;
+    this.lastApplied = lastApplied;
+  }
+
+  /** Called once, before the core is handed to the Raft stage. */
+  public void setBootstrapId(FoundingId id) {
+    bootstrapId = id;
+  }
+
+  // ---- submitting to the core
+
+  public void add(List<? extends Query> queries) {
+    collected.addAll(queries);
+  }
+
+  public boolean hasUnsubmitted() {
+    return !collected.isEmpty() || isRefreshDue();
+  }
+
+  private boolean isRefreshDue() {
+    return refreshWanted && requestedAt.isEmpty();
+  }
+
+  /** Submits the collected reads. {@code now} must not precede the arrival of any of them. */
+  public void submit(long now, Consumer<Input> core) {
+    List<Query> linearizable = new ArrayList<>(collected.size());
+    List<Query> leased = new ArrayList<>(0);
+    List<Query> needReadIndex = new ArrayList<>(0);
+    int anyMember = 0;
+    int atLeast = 0;
+    int atMostOld = 0;
+    for (Query query : collected) {
+      if (query instanceof AppliedIndexWatch watch) {
+        long timeout = watch.deadlineNanos - now;
+        core.accept(new Input.Watch(register(List.of(watch)), watch.index, watch.reach, timeout));
+      } else if (query.mode instanceof ReadMode.Linearizable) {
+        linearizable.add(query);
+      } else if (query.mode instanceof ReadMode.Lease) {
+        leased.add(query);
+      } else if (query.mode instanceof ReadMode.AtLeast least) {
+        atLeast++;
+        awaitClientIndex(query, least);
+      } else if (query.mode instanceof ReadMode.AtMostOld old) {
+        atMostOld++;
+        if (!tryAwaitFreshIndex(query, old.ageNanos(), now)) {
+          needReadIndex.add(query);
+        }
+      } else {
+        anyMember++;
+        needReadIndex.add(query);
+      }
+    }
+    metrics.countReads(linearizable.size(), leased.size(), anyMember, atLeast, atMostOld);
+    if (!leased.isEmpty()) {
+      core.accept(new Input.LeaseRead(register(leased), leased.size()));
+    }
+    if (!linearizable.isEmpty()) {
+      core.accept(new Input.Read(register(linearizable), linearizable.size()));
+    }
+    if (!needReadIndex.isEmpty() || isRefreshDue()) {
+      long ticket = register(needReadIndex);
+      refreshWanted = false;
+      requestedAt.put(ticket, now);
+      core.accept(new Input.MemberRead(ticket, needReadIndex.size()));
+    }
+    for (Query query : collected) {
+      deadlines.by(query.deadlineNanos);
+    }
+    collected.clear();
+  }
+
+  private long register(List<Query> queries) {
+    long ticket = tickets.getAsLong();
+    if (!queries.isEmpty()) {
+      unconfirmed.put(ticket, queries);
+    }
+    return ticket;
+  }
+
+  private void awaitClientIndex(Query query, ReadMode.AtLeast least) {
+    FoundingId here = Objects.requireNonNull(bootstrapId);
+    if (least.founding().equals(here)) {
+      await(query, least.index());
+      // In an idle group the commit index would otherwise arrive only with the next heartbeat.
+      refreshWanted |= least.index() > applicableIndex;
+    } else {
+      outcomes.dismiss(query, new Refusal.OtherFounding(least.founding(), here));
+    }
+  }
+
+  private boolean tryAwaitFreshIndex(Query query, long ageNanos, long now) {
+    if (!isFresh(ageNanos, now)) {
+      return false;
+    }
+    await(query, freshIndex);
+    // Refresh at half the allowed age, so that a steady stream of such reads never has to wait.
+    refreshWanted |= requestedAt.isEmpty() && !isFresh(ageNanos / 2, now);
+    return true;
+  }
+
+  private boolean isFresh(long ageNanos, long now) {
+    return freshIndex > 0 && now - freshAt <= ageNanos;
+  }
+
+  private void await(Query query, long index) {
+    if (index > applicableIndex) {
+      awaitingCommit.add(new IndexedRead(query, index));
+    } else {
+      ready.add(query);
+      readyIndex = Math.max(readyIndex, index);
+    }
+  }
+
+  // ---- results from the core
+
+  /** The reads of this ticket may be answered once {@code index} is applied. */
+  public void onConfirmed(long ticket, long index) {
+    Long requestTime = requestedAt.isEmpty() ? null : requestedAt.remove(ticket);
+    if (requestTime == null) {
+      sendToApply(remove(ticket), index);
+      return;
+    }
+    if (freshIndex == 0 || requestTime - freshAt > 0) {
+      freshAt = requestTime; // not the current time, because the response may have been delayed
+      freshIndex = index;
+    }
+    remove(ticket).forEach(query -> await(query, index));
+  }
+
+  public void onRefused(long ticket, Refusal refusal) {
+    requestedAt.remove(ticket);
+    refuse(remove(ticket), refusal);
+  }
+
+  public void onWatchReached(long ticket) {
+    remove(ticket).forEach(watch -> outcomes.answer(watch, lastApplied.getAsLong()));
+  }
+
+  private List<Query> remove(long ticket) {
+    List<Query> queries = unconfirmed.remove(ticket);
+    return queries == null ? List.of() : queries;
+  }
+
+  /** Passes on the member reads up to {@code index}, which is committed and durable locally. */
+  public void releaseUpTo(long index) {
+    applicableIndex = index;
+    while (!awaitingCommit.isEmpty() && awaitingCommit.element().index() <= index) {
+      IndexedRead next = awaitingCommit.remove();
+      await(next.query(), next.index());
+    }
+    if (!ready.isEmpty()) {
+      sendToApply(ready, readyIndex);
+      ready = new ArrayList<>();
+      readyIndex = 0;
+    }
+  }
+
+  private void sendToApply(List<Query> queries, long index) {
+    if (!queries.isEmpty()) {
+      confirmed.removeIf(ReadTracker::allCompleted);
+      confirmed.add(queries);
+    }
+    applyStage.accept(new WaitingReads.Ready(queries, index));
+  }
+
+  // ---- deadlines and shutdown
+
+  /** Refuses expired reads. Returns the next deadline, or {@link DeadlineTimer#NEVER}. */
+  public long expire(long now) {
+    long applied = lastApplied.getAsLong();
+    String noQuorum = "no quorum confirmed the read in time";
+    String notApplied =
+        "it was confirmed, but the state machine was not ready for it in time: it has applied "
+            + applied;
+    long next = DeadlineTimer.NEVER;
+    for (List<Query> queries : unconfirmed.values()) {
+      next = Math.min(next, expire(queries, now, noQuorum, applied));
+    }
+    unconfirmed.values().removeIf(this::settleIfCompleted);
+    for (List<Query> queries : confirmed) {
+      next = Math.min(next, expire(queries, now, notApplied, applied));
+    }
+    confirmed.removeIf(ReadTracker::allCompleted); // the apply stage settles them
+    return Math.min(next, expireMemberReads(now, applied));
+  }
+
+  private long expire(List<Query> queries, long nowNanos, String reason, long applied) {
+    long next = DeadlineTimer.NEVER;
+    for (Query query : queries) {
+      if (query.isEnded()) {
+        continue;
+      }
+      if (query.deadlineNanos - nowNanos <= 0) {
+        outcomes.refused(query, query.late(reason, applied));
+      } else {
+        next = Math.min(next, query.deadlineNanos);
+      }
+    }
+    return next;
+  }
+
+  private long expireMemberReads(long now, long applied) {
+    long next = DeadlineTimer.NEVER;
+    for (IndexedRead read : awaitingCommit) {
+      long deadline = read.query().deadlineNanos;
+      if (deadline - now <= 0) {
+        outcomes.dismiss(read.query(), new Refusal.NotYet(read.index(), applied));
+      } else {
+        next = Math.min(next, deadline);
+      }
+    }
+    awaitingCommit.removeIf(read -> read.query().deadlineNanos - now <= 0);
+    for (Query query : ready) { // these expire later, from the confirmed list
+      next = Math.min(next, query.deadlineNanos);
+    }
+    return next;
+  }
+
+  private boolean settleIfCompleted(List<Query> queries) {
+    boolean completed = allCompleted(queries);
+    if (completed) {
+      queries.forEach(outcomes::settled);
+    }
+    return completed;
+  }
+
+  private static boolean allCompleted(List<Query> queries) {
+    return queries.stream().allMatch(Query::isEnded);
+  }
+
+  /** The number of submitted batches that are still tracked. */
+  int trackedBatches() {
+    return unconfirmed.size() + confirmed.size();
+  }
+
+  public void refuseUnsubmitted(Refusal refusal) {
+    refuse(collected, refusal);
+    collected.clear();
+  }
+
+  private void refuse(List<Query> queries, Refusal refusal) {
+    queries.forEach(query -> outcomes.dismiss(query, refusal));
+  }
+
+  /** Refuses every outstanding read. */
+  public void stop(Refusal refusal) {
+    unconfirmed.values().forEach(queries -> refuse(queries, refusal));
+    confirmed.forEach(queries -> refuse(queries, refusal));
+    awaitingCommit.forEach(read -> outcomes.dismiss(read.query(), refusal));
+    refuse(ready, refusal);
+    refuseUnsubmitted(refusal);
+    unconfirmed.clear();
+    confirmed.clear();
+    awaitingCommit.clear();
+    ready.clear();
+    refreshWanted = false;
+  }
+}

@@ -1,0 +1,107 @@
+package io.bowline.raft.storage.directory;
+
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.Poison;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.Identity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records of an open directory beside ballot and log: identity and peers, each a small file
+ * that is replaced as a whole (durability F7). Safe from any thread; each change is durable when
+ * its call returns.
+ */
+final class DirectoryMetadata {
+  private final Disk disk;
+  private final Path directory;
+  private final Poison poison;
+  private Map<Incarnation, StartPair> peers;
+  private volatile Identity identity;
+  private boolean closed;
+
+  DirectoryMetadata(
+      Disk disk,
+      Path directory,
+      Poison poison,
+      Identity identity,
+      Map<Incarnation, StartPair> peers) {
+    this.disk = disk;
+    this.directory = directory;
+    this.poison = poison;
+    this.identity = identity;
+    this.peers = new LinkedHashMap<>(peers);
+  }
+
+  Identity identity() {
+    return identity;
+  }
+
+  /** Goes on in the founding (identity 2 to 4). */
+  synchronized void saveFounding(Founding next) throws StorageException {
+    replace(identity.movedTo(next));
+  }
+
+  /** Never opened again by this incarnation, and nothing is written any more (identity 12). */
+  synchronized void fence(String why) throws StorageException {
+    replace(identity.fencedBecause(why));
+    poison.by(new StorageException(directory + " is fenced: " + identity.fence()));
+  }
+
+  private void replace(Identity next) throws StorageException {
+    write(IdentityFile.NEXT, IdentityFile.NAME, IdentityFile.encode(next));
+    identity = next;
+  }
+
+  synchronized Map<Incarnation, StartPair> remembered() {
+    return Map.copyOf(peers);
+  }
+
+  synchronized @Nullable Incarnation remember(
+      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+    StartPair known = peers.get(of);
+    if (known != null && known.counter() >= pair.counter()) {
+      return null; // what was asked for earlier may come later
+    }
+    Map<Incarnation, StartPair> next = new LinkedHashMap<>(peers);
+    Incarnation forgotten = PeersFile.put(next, of, pair, isMember);
+    write(PeersFile.NEXT, PeersFile.NAME, PeersFile.encode(identity.incarnation(), next));
+    peers = next;
+    return forgotten;
+  }
+
+  private void write(String temp, String name, byte[] bytes) throws StorageException {
+    if (closed) {
+      throw new StorageException(directory + " is closed: " + name + " stays as it is");
+    }
+    try {
+      Path next = directory.resolve(temp);
+      WholeFile.write(disk, next, bytes);
+      WholeFile.publish(disk, next, directory.resolve(name));
+    } catch (IOException e) {
+      throw StorageException.of(directory.resolve(name) + " cannot be replaced", e);
+    }
+  }
+
+  /** From now on nothing is written. */
+  synchronized void close() {
+    closed = true;
+  }
+
+  /** As {@link io.bowline.raft.storage.RaftStorage#usableBytes}. */
+  long usableBytes() {
+    try {
+      return disk.usableBytes(directory);
+    } catch (IOException unknown) {
+      return Long.MAX_VALUE;
+    }
+  }
+}

@@ -1,0 +1,217 @@
+package io.bowline.raft.storage.directory;
+
+import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.Poison;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.RaftStorage.RoomListener;
+import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.storage.log.SegmentedLog;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A directory that is open: identity, peers, ballot and log, and the lock that keeps others out.
+ */
+final class DirectoryStorage implements RaftStorage {
+  private final Closeable lock;
+  private final DirectoryMetadata records;
+  private final TermVoteFile ballotFile;
+  private final SegmentedLog log;
+  private final SnapshotFiles snapshots;
+  private final Poison poison;
+  private final Ballot ballot;
+  private final LogShape shape;
+  private final RecoveryReport report;
+  private boolean closed;
+
+  DirectoryStorage(
+      Closeable lock,
+      DirectoryMetadata records,
+      TermVoteFile ballotFile,
+      SegmentedLog log,
+      SnapshotFiles snapshots,
+      Poison poison,
+      RecoveryReport report) {
+    this.lock = lock;
+    this.records = records;
+    this.ballotFile = ballotFile;
+    this.log = log;
+    this.snapshots = snapshots;
+    this.poison = poison;
+    this.ballot = ballotFile.ballot();
+    this.shape = log.shape();
+    this.report = report;
+  }
+
+  @Override
+  public Identity identity() {
+    return records.identity();
+  }
+
+  @Override
+  public void saveFounding(Founding next) throws StorageException {
+    records.saveFounding(next);
+  }
+
+  @Override
+  public Map<Incarnation, StartPair> remembered() {
+    return records.remembered();
+  }
+
+  @Override
+  public @Nullable Incarnation remember(
+      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+    return records.remember(of, pair, isMember);
+  }
+
+  @Override
+  public void fence(String why) throws StorageException {
+    records.fence(why);
+  }
+
+  @Override
+  public Ballot ballot() {
+    return ballot;
+  }
+
+  @Override
+  public LogShape log() {
+    return shape;
+  }
+
+  @Override
+  public RecoveryReport report() {
+    return report;
+  }
+
+  @Override
+  public void saveBallot(Ballot next, Completion done) {
+    identity().requireFounded();
+    if (poison.refuses(done)) {
+      return;
+    }
+    ballotFile.save(
+        next, hints(), failure -> done.completed(failure == null ? null : poison.by(failure)));
+  }
+
+  private LogRecoveryHints hints() {
+    return LogRecoveryHints.ofWhole(log.durableBlock(), log.commitIndex());
+  }
+
+  @Override
+  public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
+    identity().requireFounded();
+    long term = batches.isEmpty() ? 0 : batches.get(batches.size() - 1).last().term();
+    if (term > ballotFile.ballot().term()) {
+      throw new IllegalArgumentException(
+          "an entry of term "
+              + term
+              + " before the ballot of that term is durable: the ballot's is "
+              + ballotFile.ballot().term());
+    }
+    log.append(batches, commitIndex, done);
+  }
+
+  @Override
+  public void idle(Completion done) {
+    log.idle(done);
+  }
+
+  @Override
+  public void onRoom(RoomListener listener) {
+    log.onRoom(listener);
+  }
+
+  @Override
+  public void seekRoom() {
+    log.seekRoom();
+  }
+
+  @Override
+  public void waitNoLonger() {
+    log.waitNoLonger();
+  }
+
+  @Override
+  public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
+    return log.read(firstIndex, maxBytes);
+  }
+
+  @Override
+  public SnapshotFiles snapshots() {
+    return snapshots;
+  }
+
+  @Override
+  public void compact(long upTo) {
+    log.compact(upTo);
+  }
+
+  @Override
+  public long logBytes() {
+    return log.bytes();
+  }
+
+  @Override
+  public long usableBytes() {
+    return records.usableBytes();
+  }
+
+  @Override
+  public long bytesFrom(long index) {
+    return log.bytesFrom(index);
+  }
+
+  @Override
+  public long beginsBehind() {
+    return log.beginsBehind();
+  }
+
+  @Override
+  public void beginBehind(SnapshotMeta snapshot, Completion done) {
+    if (poison.refuses(done)) {
+      return;
+    }
+    try {
+      log.beginBehind(snapshot.last(), snapshot.replicatedTime());
+      done.completed(null);
+    } catch (IOException e) {
+      done.completed(poison.by(e));
+    }
+  }
+
+  @Override
+  @SuppressWarnings("try") // what is opened there is only to be closed
+  public void close() {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    records.close();
+    snapshots.close();
+    try (lock;
+        ballotFile;
+        Closeable logFiles = log::close) { // closed whatever becomes of the hints
+      if (!poison.isSet()) {
+        ballotFile.saveNow(ballotFile.ballot(), hints()); // durability F5: hints at a clean close
+      }
+    } catch (IOException e) {
+      // Nothing that was acknowledged depends on this: the next start recovers as after a crash.
+      poison.by(e);
+    }
+  }
+}

@@ -1,0 +1,123 @@
+package io.bowline.raft.storage.directory;
+
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.NewerFormatException;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
+import io.bowline.raft.storage.log.LogDirectory;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A directory that an operator works on: locked, and read even if it is fenced or has lost its
+ * ballot. Identity, ballot and peers name the incarnation and cannot be replaced at once, so the
+ * new identity is fenced until all else is durable: no crash leaves a mixture that starts.
+ */
+final class OfflineDirectory implements Closeable {
+  final Disk disk;
+  final Path path;
+  final Identity identity;
+  private final Closeable lock;
+
+  private OfflineDirectory(Disk disk, Path path, Closeable lock) throws IOException {
+    this.disk = disk;
+    this.path = path;
+    this.lock = lock;
+    this.identity = IdentityFile.read(disk, path.resolve(IdentityFile.NAME));
+  }
+
+  /** Takes the lock for {@code holder}, and reads the identity. */
+  static OfflineDirectory open(Disk disk, Path path, String holder) throws IOException {
+    if (!disk.exists(path.resolve(IdentityFile.NAME))) {
+      throw new DirectoryRefusedException(
+          Reason.NO_DIRECTORY,
+          path + " holds no storage: name the directory that a node was given");
+    }
+    Closeable lock = null;
+    boolean opened = false;
+    try {
+      try {
+        lock = disk.lock(path.resolve(SegmentedStorage.LOCK), holder);
+        TermVoteFile.requireUnclaimed(disk, path);
+      } catch (IOException e) {
+        if (StorageException.isForbidden(e) || StorageException.isRetryable(e)) {
+          throw StorageException.of(path + " cannot be locked", e);
+        }
+        throw new DirectoryRefusedException(
+            Reason.RUNNING, path + " is in use (" + e.getMessage() + "): stop its node first");
+      }
+      OfflineDirectory directory = new OfflineDirectory(disk, path, lock);
+      opened = true;
+      return directory;
+    } finally {
+      if (!opened && lock != null) {
+        lock.close();
+      }
+    }
+  }
+
+  /** The newest slot; {@code null} if the ballot cannot be trusted (durability D-d). */
+  @Nullable TermVoteSlot ballot() throws IOException {
+    try {
+      return TermVoteFile.find(disk, path, identity).newest();
+    } catch (StorageException e) {
+      if (e.retryable() || NewerFormatException.caused(e)) {
+        throw e;
+      }
+      return null;
+    }
+  }
+
+  SnapshotFiles snapshots() throws IOException {
+    return new SnapshotFiles(disk, path.resolve(SnapshotFiles.DIRECTORY), 0);
+  }
+
+  LogDirectory log() {
+    return new LogDirectory(
+        disk, path.resolve(SegmentedStorage.LOG), StorageOptions.defaults(), Runnable::run);
+  }
+
+  /** From here on it starts no more until {@link #end}; it has that ballot, and has met nobody. */
+  void begin(Identity next, String command, Ballot ballot, long commit) throws IOException {
+    replace(
+        disk,
+        path,
+        next.fencedBecause("`tools " + command + "` was begun and has not ended: run it again"));
+    TermVoteFile.create(disk, path, next, ballot, LogRecoveryHints.ofWhole(0, commit));
+    WholeFile.write(
+        disk, path.resolve(PeersFile.NAME), PeersFile.encode(next.incarnation(), Map.of()));
+    disk.syncDirectory(path);
+  }
+
+  /** All else is durable. */
+  void end(Identity next) throws IOException {
+    replace(disk, path, next.unfenced());
+  }
+
+  /** That identity takes the place of the one that is there, if any, durably. */
+  static void replace(Disk disk, Path path, Identity next) throws IOException {
+    Path temp = path.resolve(IdentityFile.NEXT);
+    WholeFile.write(disk, temp, IdentityFile.encode(next));
+    WholeFile.publish(disk, temp, path.resolve(IdentityFile.NAME));
+  }
+
+  /** Whether a recovery has made this incarnation, and no node was started on it since. */
+  boolean isJustRecovered() {
+    return identity.founding().isComplete()
+        && identity.startCounter() == 1
+        && !identity.past().recoveries().isEmpty();
+  }
+
+  @Override
+  public void close() throws IOException {
+    lock.close();
+  }
+}

@@ -1,0 +1,129 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.DiskFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** The segment that is written: makes room in it, and begins the next one. One thread at a time. */
+final class ActiveSegment implements Closeable {
+  /** A block of this size costs less behind the file's end than zeros before it would. */
+  private static final int LARGE = 64 << 10;
+
+  private static final int MOST_AHEAD = 1 << 20;
+
+  /** A file and its header. */
+  record Begun(SegmentHeader header, DiskFile file) {}
+
+  private final SegmentFiles segments;
+  private final long segmentBytes;
+  private final RandomGenerator random;
+  private final BlockBuilder staging = new BlockBuilder();
+  private Begun open;
+
+  /** Made, and perhaps named by the identity already: nothing more goes into the open one. */
+  private @Nullable Begun next;
+
+  private long position;
+  private volatile long filled;
+  private volatile long end;
+  private long lastBlock;
+
+  ActiveSegment(
+      SegmentFiles segments, Begun open, long position, long segmentBytes, RandomGenerator random) {
+    this.segments = segments;
+    this.open = open;
+    this.position = position;
+    this.filled = position;
+    this.end = SegmentFiles.place(open.header().number(), position);
+    this.lastBlock = open.header().copiedBlock();
+    this.segmentBytes = segmentBytes;
+    this.random = random;
+  }
+
+  DiskFile file() {
+    return open.file();
+  }
+
+  long lastBlock() {
+    return lastBlock;
+  }
+
+  /** The place behind the last block; any thread. */
+  long end() {
+    return end;
+  }
+
+  /** Of all segments; any thread. */
+  long bytes() {
+    return segments.sealedBytes() + filled;
+  }
+
+  boolean isFull(int length) {
+    return next != null
+        || (position + BlockHeader.span(length) > segmentBytes && position > BlockHeader.PAGE);
+  }
+
+  /** All blocks are durable. After an error that is retryable it may be called again. */
+  void roll() throws IOException {
+    Begun made = next;
+    if (made == null) {
+      SegmentHeader before = open.header();
+      SegmentHeader header =
+          new SegmentHeader(
+              before.directory(), before.number() + 1, random.nextLong(), lastBlock + 1, lastBlock);
+      made = new Begun(header, segments.create(header));
+      next = made;
+      made.file().force();
+    }
+    segments.begins(made.header().number(), lastBlock);
+    segments.sealed(open.header().number(), filled);
+    DiskFile full = open.file();
+    open = made;
+    next = null;
+    position = BlockHeader.PAGE;
+    filled = BlockHeader.PAGE;
+    full.close();
+  }
+
+  /**
+   * Room for a block and its proof; an error that is retryable has harmed nothing (durability D-e).
+   */
+  BlockBuilder reserve(int length) throws IOException {
+    long needed = position + BlockHeader.span(length) + (length == 0 ? 0 : BlockHeader.PAGE);
+    if (needed > filled && (length < LARGE || file().roomToGrow() < segmentBytes + length)) {
+      long goal =
+          Math.max(
+              needed,
+              Math.min(segmentBytes, filled + Math.min(filled, MOST_AHEAD)) & -BlockHeader.PAGE);
+      for (long at = filled; at < goal; at += SegmentFiles.MOST_ZEROS) {
+        int step = (int) Math.min(SegmentFiles.MOST_ZEROS, goal - at);
+        file().write(SegmentFiles.zeros(step), at);
+        filled = at + step;
+      }
+    }
+    staging.begin(length, SegmentFiles.place(open.header().number(), position));
+    return staging;
+  }
+
+  /** What was staged since {@link #reserve}. */
+  BlockHeader write(long durableBlock) throws IOException {
+    BlockHeader block = staging.writeTo(file(), open.header().epoch(), ++lastBlock, durableBlock);
+    position = block.end();
+    end = SegmentFiles.place(open.header().number(), position);
+    filled = Math.max(filled, position);
+    return block;
+  }
+
+  @Override
+  public void close() throws IOException {
+    try {
+      if (next != null) {
+        next.file().close();
+      }
+    } finally {
+      file().close();
+    }
+  }
+}

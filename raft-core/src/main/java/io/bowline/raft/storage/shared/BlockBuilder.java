@@ -1,0 +1,62 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.Fields;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.Incarnation;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
+/** The block that is being built. One thread at a time. */
+final class BlockBuilder {
+  private static final int MOST_KEPT = 16 << 20;
+
+  private ByteBuffer kept = DiskFile.memory(BlockHeader.PAGE);
+  private ByteBuffer bytes = kept;
+  private long place;
+
+  /** For records of at most so many bytes, at that place of the log. */
+  void begin(int length, long ofBlock) {
+    int span = BlockHeader.span(length);
+    if (span > kept.capacity() && span <= MOST_KEPT) {
+      kept = DiskFile.memory(Math.min(MOST_KEPT, Integer.highestOneBit(span) * 2));
+    }
+    bytes = span <= kept.capacity() ? kept : Fields.buffer(span);
+    bytes.clear().position(BlockHeader.HEADER_BYTES);
+    place = ofBlock;
+  }
+
+  /** Adds a record; says where in the log its content stands. */
+  long add(RecordKind kind, Incarnation owner, byte[] content) {
+    long at = header(kind, owner, content.length);
+    bytes.put(content);
+    return at;
+  }
+
+  long add(RecordKind kind, Incarnation owner, EntryBatch entries) {
+    long at = header(kind, owner, Math.toIntExact(entries.byteLength()));
+    entries.writeTo(bytes::put);
+    return at;
+  }
+
+  private long header(RecordKind kind, Incarnation owner, int length) {
+    bytes.putInt(kind.code()).putInt(length).putLong(owner.high()).putLong(owner.low());
+    return place + bytes.position();
+  }
+
+  /** Ends the block, and writes it. */
+  BlockHeader writeTo(DiskFile file, long epoch, long number, long durableBlock)
+      throws IOException {
+    int length = bytes.position() - BlockHeader.HEADER_BYTES;
+    int checksum = Fields.checksum(bytes, BlockHeader.HEADER_BYTES, length, new CRC32C());
+    BlockHeader block =
+        new BlockHeader(SegmentFiles.offset(place), number, durableBlock, length, checksum);
+    block.encode(bytes, epoch);
+    ByteBuffer whole =
+        bytes.put(SegmentFiles.zeros(BlockHeader.span(length) - bytes.position())).flip();
+    bytes = kept;
+    file.write(whole, block.offset());
+    return block;
+  }
+}

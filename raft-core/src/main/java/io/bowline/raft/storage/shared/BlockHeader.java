@@ -1,0 +1,69 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.Fields;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The header of one group commit (host-directory F3). Each begins a page, so that no write harms
+ * the one before.
+ *
+ * @param durableBlock the highest one whose force had returned when this one was built
+ * @param length of its records
+ */
+record BlockHeader(long offset, long number, long durableBlock, int length, int checksum) {
+  static final int PAGE = 4096;
+  static final int HEADER_BYTES = 48;
+  private static final int MAGIC = 0x31424842; // "BHB1"
+  private static final int CRC = HEADER_BYTES - 4;
+
+  /** What a block with so many bytes of records takes in its file. */
+  static int span(int length) {
+    return HEADER_BYTES + length + PAGE - 1 & -PAGE;
+  }
+
+  long end() {
+    return offset + span(length);
+  }
+
+  BlockHeader at(long elsewhere) {
+    return new BlockHeader(elsewhere, number, durableBlock, length, checksum);
+  }
+
+  /** At the beginning of that buffer. */
+  void encode(ByteBuffer out, long epoch) {
+    out.putInt(0, MAGIC).putInt(4, length).putLong(8, epoch).putLong(16, offset);
+    out.putLong(24, number).putLong(32, durableBlock).putInt(40, checksum);
+    out.putInt(CRC, Fields.checksum(out, 0, CRC, new CRC32C()));
+  }
+
+  /** Null unless an intact header stands there that was written for that very place. */
+  static @Nullable BlockHeader read(DiskFile file, long epoch, long offset) throws IOException {
+    ByteBuffer in = Fields.buffer(HEADER_BYTES);
+    boolean isOne =
+        file.read(in, offset) == HEADER_BYTES
+            && in.getInt(0) == MAGIC
+            && in.getInt(CRC) == Fields.checksum(in, 0, CRC, new CRC32C())
+            && in.getLong(8) == epoch
+            && in.getLong(16) == offset
+            && in.getInt(4) >= 0;
+    return isOne
+        ? new BlockHeader(offset, in.getLong(24), in.getLong(32), in.getInt(4), in.getInt(40))
+        : null;
+  }
+
+  /** Its records; null if they are not whole. */
+  @Nullable ByteBuffer records(DiskFile file) throws IOException {
+    if (offset + HEADER_BYTES + length > file.size()) {
+      return null;
+    }
+    ByteBuffer in = Fields.buffer(length);
+    boolean isWhole =
+        file.read(in, offset + HEADER_BYTES) == length
+            && Fields.checksum(in, 0, length, new CRC32C()) == checksum;
+    return isWhole ? in.clear() : null;
+  }
+}

@@ -1,0 +1,15 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.model.EntryBatch;
+
+/** Entries {@code first} to {@code last} of a group are among the frames of one record. */
+record EntryExtent(long first, long last, long place, int length) {
+  static EntryExtent of(EntryBatch entries, long place) {
+    return new EntryExtent(
+        entries.firstIndex(), entries.lastIndex(), place, (int) entries.byteLength());
+  }
+
+  EntryExtent within(long from, long to) {
+    return new EntryExtent(Math.max(first, from), Math.min(last, to), place, length);
+  }
+}

@@ -1,0 +1,97 @@
+package io.bowline.raft.storage.shared;
+
+/** A group's extents in the order of their indexes, 24 bytes each. One thread at a time. */
+final class EntryExtentList {
+  private static final int LONGS = 3;
+
+  /** Of each its first index, its place, and its count and length. */
+  private long[] numbers = new long[4 * LONGS];
+
+  private int head;
+  private int size;
+  private long bytes;
+
+  int size() {
+    return size;
+  }
+
+  /** What their records take in the log. */
+  long bytes() {
+    return bytes;
+  }
+
+  EntryExtent get(int i) {
+    int at = (head + i) * LONGS;
+    long count = numbers[at + 2] >>> 32;
+    return new EntryExtent(
+        numbers[at], numbers[at] + count - 1, numbers[at + 1], (int) numbers[at + 2]);
+  }
+
+  void set(int i, EntryExtent extent) {
+    bytes += extent.length() - get(i).length();
+    put(i, extent);
+  }
+
+  private void put(int i, EntryExtent extent) {
+    int at = (head + i) * LONGS;
+    numbers[at] = extent.first();
+    numbers[at + 1] = extent.place();
+    numbers[at + 2] = (extent.last() - extent.first() + 1) << 32 | extent.length();
+  }
+
+  /** Behind all others. */
+  void add(EntryExtent extent) {
+    if ((head + size) * LONGS == numbers.length) {
+      resize();
+    }
+    put(size++, extent);
+    bytes += RecordKind.HEADER_BYTES + extent.length();
+  }
+
+  private void resize() {
+    long[] next = new long[(size + size / 2 + 4) * LONGS];
+    System.arraycopy(numbers, head * LONGS, next, 0, size * LONGS);
+    numbers = next;
+    head = 0;
+  }
+
+  /** Entries from that index on go. */
+  void truncate(long index) {
+    while (size > 0 && get(size - 1).first() >= index) {
+      bytes -= RecordKind.HEADER_BYTES + get(--size).length();
+    }
+    if (size > 0 && get(size - 1).last() >= index) {
+      set(size - 1, get(size - 1).within(0, index - 1));
+    }
+  }
+
+  /** Those go that have no entry behind that index. */
+  void dropTo(long index) {
+    while (size > 0 && get(0).last() <= index) {
+      bytes -= RecordKind.HEADER_BYTES + get(0).length();
+      head++;
+      size--;
+    }
+    if (head > size) {
+      resize();
+    }
+  }
+
+  /** The one that has that entry; negative if none has. */
+  int find(long index) {
+    int low = 0;
+    int high = size - 1;
+    while (low <= high) {
+      int middle = (low + high) >>> 1;
+      EntryExtent extent = get(middle);
+      if (index < extent.first()) {
+        high = middle - 1;
+      } else if (index > extent.last()) {
+        low = middle + 1;
+      } else {
+        return middle;
+      }
+    }
+    return -1;
+  }
+}

@@ -1,0 +1,63 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.CorruptFrameException;
+import io.bowline.raft.model.EntryBatch;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** Reads extents, and keeps the segment of the last one open for the next. One thread. */
+final class ExtentReader implements Closeable {
+  private final SegmentFiles segments;
+  private @Nullable DiskFile file;
+  private long segment;
+
+  ExtentReader(SegmentFiles segments) {
+    this.segments = segments;
+  }
+
+  EntryBatch read(EntryExtent extent) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(extent.length());
+    int got =
+        open(SegmentFiles.segment(extent.place())).read(bytes, SegmentFiles.offset(extent.place()));
+    try {
+      return EntryBatch.decode(bytes.array(), 0, got).range(extent.first(), extent.last());
+    } catch (CorruptFrameException | IndexOutOfBoundsException e) {
+      throw new StorageException(
+          segments.path(segment)
+              + ": entries "
+              + extent.first()
+              + " to "
+              + extent.last()
+              + " at byte "
+              + SegmentFiles.offset(extent.place())
+              + " are not whole ("
+              + e.getMessage()
+              + "). "
+              + StorageException.WAYS_OUT);
+    }
+  }
+
+  private DiskFile open(long number) throws IOException {
+    DiskFile known = file;
+    if (known == null || segment != number) {
+      close();
+      known = segments.disk.open(segments.path(number));
+      file = known;
+      segment = number;
+    }
+    return known;
+  }
+
+  @Override
+  public void close() throws IOException {
+    DiskFile known = file;
+    file = null;
+    if (known != null) {
+      known.close();
+    }
+  }
+}

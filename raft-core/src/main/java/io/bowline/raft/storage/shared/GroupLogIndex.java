@@ -1,0 +1,143 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.TermRuns;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Where one group's entries stand in the shared log, and their terms. Safe from any thread. */
+final class GroupLogIndex {
+  final Incarnation owner;
+
+  /** Of the whole directory. */
+  private final AtomicLong liveBytes;
+
+  private final EntryExtentList extents;
+  private final List<MembershipAt> memberships;
+  private TermRuns terms;
+  private long lastTime;
+  private long counted;
+
+  GroupLogIndex(Incarnation owner, LogShape shape, EntryExtentList extents, AtomicLong liveBytes) {
+    this.owner = owner;
+    this.liveBytes = liveBytes;
+    this.extents = extents;
+    this.memberships = new ArrayList<>(shape.memberships());
+    this.terms = new TermRuns(shape.before());
+    this.lastTime = shape.lastTime();
+    shape.runs().forEach(run -> terms.append(run.term(), run.last()));
+    count();
+  }
+
+  private void count() {
+    liveBytes.addAndGet(extents.bytes() - counted);
+    counted = extents.bytes();
+  }
+
+  synchronized LogShape shape() {
+    return new LogShape(terms.before(), terms.all(), List.copyOf(memberships), lastTime);
+  }
+
+  synchronized long bytes() {
+    return counted;
+  }
+
+  /** By the mean size of an entry. */
+  synchronized long bytesFrom(long index) {
+    long entries = extents.size() == 0 ? 0 : terms.lastIndex() - extents.get(0).first() + 1;
+    long wanted = Math.max(0, Math.min(entries, terms.lastIndex() - index + 1));
+    return wanted == 0 ? 0 : counted / entries * wanted;
+  }
+
+  synchronized boolean holds(EntryId entry) {
+    return terms.holds(entry);
+  }
+
+  /** Refuses what could not be read back: a gap, or a term that falls. */
+  synchronized void requireFit(List<EntryBatch> batches) {
+    EntryId last = terms.last();
+    for (EntryBatch batch : batches) {
+      long first = batch.firstIndex();
+      if (first <= terms.before().index()
+          || first > last.index() + 1
+          || !batch.isOrdered()
+          || (first == last.index() + 1 && batch.termAt(first) < last.term())) {
+        throw new IllegalArgumentException("the batch " + batch + " does not follow " + last);
+      }
+      last = batch.last();
+    }
+  }
+
+  /** The entry behind which the log could begin; null if that is no gain. The last one stays. */
+  synchronized @Nullable EntryId compactable(long upTo) {
+    long index = Math.min(upTo, terms.lastIndex() - 1);
+    return index <= terms.before().index() ? null : new EntryId(index, terms.termAt(index));
+  }
+
+  /** From that entry on, of about so many bytes, and at least one; none if it is not here. */
+  synchronized List<EntryExtent> from(long index, long maxBytes) {
+    List<EntryExtent> found = new ArrayList<>();
+    long bytes = 0;
+    int i = index <= terms.before().index() ? -1 : extents.find(index);
+    for (; i >= 0 && i < extents.size() && (found.isEmpty() || bytes < maxBytes); i++) {
+      found.add(extents.get(i).within(index, Long.MAX_VALUE));
+      bytes += extents.get(i).length();
+    }
+    return found;
+  }
+
+  synchronized List<EntryExtent> in(long segment) {
+    return IntStream.range(0, extents.size())
+        .mapToObj(extents::get)
+        .filter(extent -> SegmentFiles.segment(extent.place()) == segment)
+        .toList();
+  }
+
+  // ---- while a block is built
+
+  synchronized void append(BlockBuilder block, EntryBatch batch) {
+    long first = batch.firstIndex();
+    if (first <= terms.lastIndex()) {
+      extents.truncate(first);
+      terms.truncate(first);
+      memberships.removeIf(entry -> entry.id().index() >= first);
+    }
+    extents.add(EntryExtent.of(batch, block.add(RecordKind.APPEND, owner, batch)));
+    batch.termRuns().forEach(run -> terms.append(run.term(), run.last()));
+    memberships.addAll(batch.memberships());
+    lastTime = batch.lastTime();
+    count();
+  }
+
+  /** Those of these entries that still live where they were read. */
+  synchronized void move(BlockBuilder block, EntryExtent read, EntryBatch entries) {
+    int i = extents.find(read.first());
+    if (i >= 0 && extents.get(i).place() == read.place()) {
+      EntryBatch living = entries.range(read.first(), extents.get(i).last());
+      extents.set(i, EntryExtent.of(living, block.add(RecordKind.MOVED, owner, living)));
+      count();
+    }
+  }
+
+  synchronized void compacted(long index) {
+    terms.forgetTo(index);
+    extents.dropTo(index);
+    memberships.removeIf(entry -> entry.id().index() <= index);
+    count();
+  }
+
+  synchronized void reset(EntryId before, long time) {
+    extents.dropTo(Long.MAX_VALUE);
+    memberships.clear();
+    terms = new TermRuns(before);
+    lastTime = time;
+    count();
+  }
+}

@@ -1,0 +1,111 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.TermRun;
+import io.bowline.raft.model.TermRuns;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Puts one group's log together from its records. Entries that were copied forward come behind
+ * later ones, so there are gaps until the end (host-directory D4).
+ */
+final class GroupLogReplayer {
+  private final EntryExtentList appended = new EntryExtentList();
+  private final TreeMap<Long, EntryExtent> moved = new TreeMap<>();
+
+  /** By an index from which on it holds. */
+  private final TreeMap<Long, Long> terms = new TreeMap<>();
+
+  private final TreeMap<Long, MembershipAt> memberships = new TreeMap<>();
+  private long last;
+  private long lastTime;
+
+  void appended(EntryBatch entries, long place) {
+    long first = entries.firstIndex();
+    if (first <= last) {
+      truncate(first);
+    }
+    appended.add(EntryExtent.of(entries, place));
+    note(entries);
+  }
+
+  private void truncate(long first) {
+    appended.truncate(first);
+    moved.tailMap(first).clear();
+    moved.replaceAll((index, extent) -> extent.within(0, first - 1));
+    terms.tailMap(first).clear();
+    memberships.tailMap(first).clear();
+    last = 0;
+  }
+
+  void moved(EntryBatch entries, long place) {
+    moved.put(entries.firstIndex(), EntryExtent.of(entries, place));
+    note(entries);
+  }
+
+  private void note(EntryBatch entries) {
+    for (TermRun run : entries.termRuns()) {
+      Map.Entry<Long, Long> before = terms.floorEntry(run.first());
+      if (run.first() != last + 1 || before == null || before.getValue() != run.term()) {
+        terms.put(run.first(), run.term());
+      }
+    }
+    entries.memberships().forEach(entry -> memberships.put(entry.id().index(), entry));
+    if (entries.lastIndex() >= last) {
+      last = entries.lastIndex();
+      lastTime = entries.lastTime();
+    }
+  }
+
+  /**
+   * @throws IllegalArgumentException if entries are missing
+   */
+  GroupLogIndex log(Incarnation owner, MetadataCodec.Begin begin, AtomicLong liveBytes) {
+    long before = begin.before().index();
+    EntryExtentList whole = merged(before + 1);
+    TermRuns runs = new TermRuns(begin.before());
+    for (long next = before + 1; next <= last; next = runs.lastIndex() + 1) {
+      Long until = terms.higherKey(next);
+      runs.append(
+          Objects.requireNonNull(terms.floorEntry(next)).getValue(),
+          until == null ? last : until - 1);
+    }
+    LogShape shape =
+        new LogShape(
+            begin.before(),
+            runs.all(),
+            List.copyOf(memberships.tailMap(before + 1).values()),
+            last > before ? lastTime : begin.time());
+    return new GroupLogIndex(owner, shape, whole, liveBytes);
+  }
+
+  /** An entry that stands twice is the same in both places. */
+  private EntryExtentList merged(long first) {
+    EntryExtentList whole = new EntryExtentList();
+    Deque<EntryExtent> copies = new ArrayDeque<>(moved.values());
+    long next = first;
+    for (int i = 0; i < appended.size() || !copies.isEmpty(); ) {
+      boolean isCopy =
+          i == appended.size()
+              || (!copies.isEmpty() && copies.element().first() <= appended.get(i).first());
+      EntryExtent extent = isCopy ? copies.remove() : appended.get(i++);
+      if (extent.first() > next) {
+        throw new IllegalArgumentException(
+            "entries " + next + " to " + (extent.first() - 1) + " are missing");
+      } else if (extent.last() >= next) {
+        whole.add(extent.within(next, Long.MAX_VALUE));
+        next = extent.last() + 1;
+      }
+    }
+    return whole;
+  }
+}

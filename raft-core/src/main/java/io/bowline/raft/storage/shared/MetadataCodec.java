@@ -1,0 +1,155 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.Fields;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.Identity;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/** The content of the records that hold no entries (host-directory F4), there and back. */
+final class MetadataCodec {
+  private static final List<Founding.State> STATES =
+      List.of(
+          Founding.State.FRESH,
+          Founding.State.WRITTEN,
+          Founding.State.COMPLETE,
+          Founding.State.JOINING);
+
+  /** The entry behind which a log begins; its time counts only while no entry follows. */
+  record Begin(EntryId before, long time) {}
+
+  private MetadataCodec() {}
+
+  static byte[] encode(Identity identity) {
+    Membership record = identity.founding().record();
+    String fence = identity.fence();
+    List<byte[]> parts =
+        List.of(
+            utf8(identity.group().value()),
+            identity.list().encode(),
+            record == null ? new byte[0] : record.encode(),
+            utf8(fence == null ? "" : fence));
+    byte[] bytes = new byte[2 + parts.stream().mapToInt(part -> 4 + part.length).sum()];
+    ByteBuffer out = wrap(bytes);
+    out.put((byte) STATES.indexOf(identity.founding().state()))
+        .put((byte) (identity.past().joined() ? 1 : 0));
+    parts.forEach(part -> out.putInt(part.length).put(part));
+    return bytes;
+  }
+
+  static Identity identity(byte[] content, SharedLogManifest head, Incarnation incarnation) {
+    ByteBuffer in = wrap(content);
+    Founding.State state = STATES.get(in.get());
+    Identity.Past past = new Identity.Past(in.get() == 1, List.of());
+    GroupId group = GroupId.of(text(part(in)));
+    Membership list = Membership.decode(part(in));
+    ByteBuffer record = part(in);
+    Founding founding =
+        new Founding(state, record.hasRemaining() ? Membership.decode(record) : null);
+    String fence = text(part(in));
+    return new Identity(
+        head.cluster(),
+        group,
+        head.node(),
+        incarnation,
+        List.of(),
+        list,
+        founding,
+        head.starts(),
+        past,
+        fence.isEmpty() ? null : fence);
+  }
+
+  static byte[] encode(Ballot ballot) {
+    Peer vote = ballot.votedFor();
+    if (vote == null) {
+      return longs(ballot.term());
+    }
+    byte[] id = utf8(vote.id().value());
+    return Fields.buffer(24 + id.length)
+        .put(longs(ballot.term(), vote.incarnation().high(), vote.incarnation().low()))
+        .put(id)
+        .array();
+  }
+
+  static Ballot ballot(byte @Nullable [] content) {
+    if (content == null) {
+      return Ballot.NONE;
+    }
+    ByteBuffer in = wrap(content);
+    long term = in.getLong();
+    if (!in.hasRemaining()) {
+      return new Ballot(term, null);
+    }
+    Incarnation voted = new Incarnation(in.getLong(), in.getLong());
+    return new Ballot(term, new Peer(NodeId.of(text(in)), voted));
+  }
+
+  static byte[] encode(Begin begin) {
+    return longs(begin.before().index(), begin.before().term(), begin.time());
+  }
+
+  static Begin begin(byte @Nullable [] content) {
+    ByteBuffer in = wrap(content == null ? new byte[24] : content);
+    return new Begin(new EntryId(in.getLong(), in.getLong()), in.getLong());
+  }
+
+  static byte[] encode(List<Incarnation> met) {
+    return longs(met.stream().flatMapToLong(one -> LongStream.of(one.high(), one.low())).toArray());
+  }
+
+  static List<Incarnation> met(byte @Nullable [] content) {
+    List<Incarnation> met = new ArrayList<>();
+    for (ByteBuffer in = wrap(content == null ? new byte[0] : content); in.hasRemaining(); ) {
+      met.add(new Incarnation(in.getLong(), in.getLong()));
+    }
+    return met;
+  }
+
+  static byte[] encode(StartPair start) {
+    return longs(start.counter(), start.nonce());
+  }
+
+  static StartPair start(byte[] content) {
+    ByteBuffer in = wrap(content);
+    return new StartPair(in.getLong(), in.getLong());
+  }
+
+  private static byte[] longs(long... numbers) {
+    byte[] bytes = new byte[Long.BYTES * numbers.length];
+    wrap(bytes).asLongBuffer().put(numbers);
+    return bytes;
+  }
+
+  private static ByteBuffer wrap(byte[] content) {
+    return ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
+  }
+
+  private static ByteBuffer part(ByteBuffer in) {
+    int length = in.getInt();
+    ByteBuffer part = in.slice(in.position(), length);
+    in.position(in.position() + length);
+    return part;
+  }
+
+  private static byte[] utf8(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static String text(ByteBuffer bytes) {
+    return StandardCharsets.UTF_8.decode(bytes).toString();
+  }
+}

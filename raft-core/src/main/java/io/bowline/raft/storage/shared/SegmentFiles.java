@@ -1,0 +1,120 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.WholeFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.TreeMap;
+
+/**
+ * The files of a host directory: which segments there are, and how large. A <i>place</i> is a
+ * segment's number and an offset in it, as one number. Safe from any thread.
+ */
+final class SegmentFiles {
+  static final String LOG = "log";
+  static final int MOST_ZEROS = 256 << 10;
+  private static final ByteBuffer ZEROS = DiskFile.memory(MOST_ZEROS);
+
+  final Disk disk;
+  final Path directory;
+
+  /** Of those that are not written any more. */
+  private final TreeMap<Long, Long> sizes = new TreeMap<>();
+
+  private volatile long sealedBytes;
+  private volatile SharedLogManifest head;
+  private boolean closed;
+
+  SegmentFiles(Disk disk, Path directory, SharedLogManifest head) {
+    this.disk = disk;
+    this.directory = directory;
+    this.head = head;
+  }
+
+  static long place(long segment, long offset) {
+    return segment << 32 | offset;
+  }
+
+  static long segment(long place) {
+    return place >>> 32;
+  }
+
+  static long offset(long place) {
+    return place & 0xffff_ffffL;
+  }
+
+  static ByteBuffer zeros(int bytes) {
+    return ZEROS.slice(0, bytes);
+  }
+
+  static String name(long segment) {
+    return String.format(Locale.ROOT, "%020d.log", segment);
+  }
+
+  static StorageException damage(Path file, String what) {
+    return new StorageException(
+        file + ": " + what + ". No group of this directory starts. " + StorageException.WAYS_OUT);
+  }
+
+  Path path(long segment) {
+    return directory.resolve(LOG).resolve(name(segment));
+  }
+
+  SharedLogManifest head() {
+    return head;
+  }
+
+  long sealedBytes() {
+    return sealedBytes;
+  }
+
+  synchronized void sealed(long segment, long bytes) {
+    sizes.put(segment, bytes);
+    sealedBytes = sizes.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /** A file that has its header, in place of what an earlier attempt has left; not durable yet. */
+  DiskFile create(SegmentHeader header) throws IOException {
+    WholeFile.deleteIfThere(disk, path(header.number()));
+    DiskFile file = disk.create(path(header.number()));
+    try {
+      file.write(header.encode(), 0);
+      return file;
+    } catch (IOException e) {
+      file.close();
+      throw e;
+    }
+  }
+
+  /** That segment is forced: from now on it is the end of the log (host-directory O3). */
+  synchronized void begins(long segment, long durableBlock) throws IOException {
+    disk.syncDirectory(directory.resolve(LOG));
+    publish(head.withNewest(segment, durableBlock));
+  }
+
+  private void publish(SharedLogManifest next) throws IOException {
+    if (closed) {
+      throw new StorageException(directory + " is closed");
+    }
+    next.publish(disk, directory);
+    head = next;
+  }
+
+  /** Nothing lives in the oldest segment any more: it is struck off first (host-directory O4). */
+  synchronized void dropOldest() throws IOException {
+    long oldest = head.firstSegment();
+    publish(head.withFirst(oldest + 1));
+    Long bytes = sizes.remove(oldest);
+    sealedBytes -= bytes == null ? 0 : bytes;
+    disk.delete(path(oldest));
+  }
+
+  /** The lock is about to go: nothing is changed from here any more. */
+  synchronized void close() {
+    closed = true;
+  }
+}

@@ -1,0 +1,375 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.Poison;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.RaftStorage.RoomListener;
+import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** One group of a host directory that is open: all that it writes are records of the shared log. */
+final class SharedGroupStorage implements RaftStorage {
+  private final SharedLog directory;
+  private final GroupCommitWriter commit;
+  private final LatestMetadataRecords values;
+  private final GroupLogIndex log;
+  private final Incarnation owner;
+  private final PeerBootRecords remembered;
+  private final SnapshotFiles snapshots;
+  private final Ballot found;
+  private final LogShape shape;
+
+  /** Of this group alone: it is fenced or closed. */
+  private final Poison poison = new Poison();
+
+  private volatile Identity identity;
+  private volatile RoomListener room = lack -> {};
+  private volatile Consumer<IOException> failure = cause -> {};
+  private volatile long durableTerm;
+  private volatile long lastBlock;
+  private long begins;
+  private boolean closed;
+
+  SharedGroupStorage(SharedLog directory, Identity identity, GroupLogIndex log) throws IOException {
+    this.directory = directory;
+    this.commit = directory.commit;
+    this.values = directory.contents.values;
+    this.log = log;
+    this.owner = log.owner;
+    this.identity = identity;
+    this.remembered = new PeerBootRecords(directory.contents, commit, owner);
+    this.snapshots = directory.snapshots(owner);
+    this.found = MetadataCodec.ballot(values.get(owner, RecordKind.BALLOT));
+    this.durableTerm = found.term();
+    settle();
+    this.shape = log.shape();
+    this.begins = shape.before().index();
+  }
+
+  /** What an earlier life of the group in this process has given up may be on its way. */
+  private void settle() throws IOException {
+    SnapshotMeta newest = snapshots.newest();
+    // A term is durable before any snapshot of that term (durability O2).
+    if (newest != null && newest.last().term() > found.term()) {
+      throw new StorageException(
+          directory.place(identity.group())
+              + " has a snapshot of term "
+              + newest.last().term()
+              + ", but its stored term is "
+              + found.term()
+              + ": the log is older than the snapshots and may lack a vote. "
+              + StorageException.COPIES);
+    }
+    snapshots.settle();
+    if (newest != null && !log.holds(newest.last())) { // durability D-i
+      commit.await(reset(newest, any -> {}));
+    } else if (commit.isWriting(owner)) {
+      commit.await(new PendingWrite(owner, 0, block -> {}, true, any -> {}));
+    }
+  }
+
+  @Override
+  public Identity identity() {
+    return identity;
+  }
+
+  @Override
+  public synchronized void saveFounding(Founding next) throws StorageException {
+    requireOpen();
+    directory.fenceLock.readLock().lock();
+    try {
+      Identity moved = identity.movedTo(next);
+      commit.await(value(RecordKind.IDENTITY, MetadataCodec.encode(moved), any -> {}));
+      identity = moved;
+    } finally {
+      directory.fenceLock.readLock().unlock();
+    }
+  }
+
+  @Override
+  public synchronized void fence(String why) throws StorageException {
+    requireOpen();
+    directory.fence(owner, why);
+  }
+
+  /**
+   * Stops this replica if it was copied together with {@code copy}. Called under the fence lock.
+   */
+  void onFenced(Incarnation copy, String reason) {
+    if (owner.high() != copy.high() || identity.fenced()) {
+      return;
+    }
+    identity = identity.fencedBecause(reason);
+    IOException cause = poison.by(new StorageException("the host directory is fenced: " + reason));
+    if (!owner.equals(copy)) { // The replica that asked for the fence halts by itself.
+      failed(cause);
+    }
+  }
+
+  private void requireOpen() throws StorageException {
+    if (closed) {
+      throw new StorageException("group '" + identity.group() + "' is closed");
+    }
+  }
+
+  /** A promise must never pass for a torn tail, so it waits for its proof. */
+  private PendingWrite value(RecordKind kind, byte[] content, Completion done) {
+    return new PendingWrite(
+        owner,
+        RecordKind.HEADER_BYTES + content.length,
+        block -> values.put(block, owner, kind, content),
+        true,
+        done);
+  }
+
+  @Override
+  public Map<Incarnation, StartPair> remembered() {
+    return remembered.all();
+  }
+
+  @Override
+  public @Nullable StartPair sharedBootId(Incarnation peer) {
+    return directory.contents.start(peer);
+  }
+
+  @Override
+  public synchronized @Nullable Incarnation remember(
+      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+    requireOpen();
+    return remembered.remember(of, pair, isMember);
+  }
+
+  @Override
+  public Ballot ballot() {
+    return found;
+  }
+
+  @Override
+  public LogShape log() {
+    return shape;
+  }
+
+  @Override
+  public RecoveryReport report() {
+    return directory.start.report(shape.last().index() - shape.before().index(), log.bytes());
+  }
+
+  @Override
+  public boolean onlyHandsOver() {
+    return true;
+  }
+
+  @Override
+  public void saveBallot(Ballot ballot, Completion done) {
+    identity.requireFounded();
+    write(
+        value(
+            RecordKind.BALLOT,
+            MetadataCodec.encode(ballot),
+            error -> {
+              durableTerm = error == null ? ballot.term() : durableTerm;
+              done.completed(error);
+            }));
+  }
+
+  @Override
+  public void append(List<EntryBatch> given, long commitIndex, Completion done) {
+    identity.requireFounded();
+    List<EntryBatch> batches = new ArrayList<>(given);
+    batches.removeIf(EntryBatch::isEmpty);
+    long bytes = 0;
+    for (EntryBatch batch : batches) {
+      bytes += RecordKind.HEADER_BYTES + batch.byteLength();
+      if (batch.last().term() > durableTerm && commit.failure() == null) { // durability O2
+        throw new IllegalArgumentException(
+            "the batch " + batch + " comes before its ballot: that is of term " + durableTerm);
+      }
+    }
+    if (commit.failure() == null) {
+      log.requireFit(batches);
+    }
+    write(
+        new PendingWrite(
+            owner, Math.toIntExact(bytes), block -> append(block, batches), false, done));
+  }
+
+  /** Batches that follow one another are one record. */
+  private void append(BlockBuilder block, List<EntryBatch> batches) {
+    for (int from = 0, to = 1; from < batches.size(); to++) {
+      if (to == batches.size()
+          || batches.get(to).firstIndex() != batches.get(to - 1).lastIndex() + 1) {
+        log.append(block, EntryBatch.join(batches.subList(from, to)));
+        from = to;
+      }
+    }
+    lastBlock = commit.blockBeingBuilt();
+  }
+
+  @Override
+  public void idle(Completion done) {
+    if (commit.isProven(lastBlock) && commit.failure() == null && !poison.isSet()) {
+      done.completed(null);
+    } else {
+      write(PendingWrite.proofOf(lastBlock, owner, done));
+    }
+  }
+
+  private void write(PendingWrite write) {
+    if (!poison.refuses(write.done)) {
+      commit.writeLater(write);
+    }
+  }
+
+  @Override
+  public void beginBehind(SnapshotMeta snapshot, Completion done) {
+    begins = snapshot.last().index();
+    write(reset(snapshot, done));
+  }
+
+  private PendingWrite reset(SnapshotMeta snapshot, Completion done) {
+    byte[] begin =
+        MetadataCodec.encode(new MetadataCodec.Begin(snapshot.last(), snapshot.replicatedTime()));
+    Consumer<BlockBuilder> records =
+        block -> {
+          block.add(RecordKind.RESET, owner, new byte[0]);
+          values.put(block, owner, RecordKind.BEGIN, begin);
+          log.reset(snapshot.last(), snapshot.replicatedTime());
+        };
+    return new PendingWrite(owner, 2 * RecordKind.HEADER_BYTES + begin.length, records, true, done);
+  }
+
+  /** Nobody waits for it: the entries stay in the files until a later block is durable. */
+  @Override
+  public void compact(long upTo) {
+    EntryId before = log.compactable(upTo);
+    if (before != null && before.index() > begins && !poison.isSet()) {
+      begins = before.index();
+      byte[] begin = MetadataCodec.encode(new MetadataCodec.Begin(before, 0));
+      Consumer<BlockBuilder> record =
+          block -> {
+            values.put(block, owner, RecordKind.BEGIN, begin);
+            log.compacted(before.index());
+          };
+      commit.writeLater(
+          new PendingWrite(
+              owner, RecordKind.HEADER_BYTES + begin.length, record, false, any -> {}));
+    }
+  }
+
+  @Override
+  public long beginsBehind() {
+    return begins;
+  }
+
+  @Override
+  public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
+    List<EntryExtent> extents = log.from(firstIndex, maxBytes);
+    while (true) {
+      try {
+        return read(extents, maxBytes);
+      } catch (IOException e) {
+        List<EntryExtent> now = log.from(firstIndex, maxBytes);
+        if (now.equals(extents)) { // else their segment was freed meanwhile
+          throw StorageException.of("entries from " + firstIndex + " on cannot be read", e);
+        }
+        extents = now;
+      }
+    }
+  }
+
+  private EntryBatch read(List<EntryExtent> extents, long maxBytes) throws IOException {
+    List<EntryBatch> parts = new ArrayList<>();
+    try (ExtentReader reading = new ExtentReader(directory.segments)) {
+      for (EntryExtent extent : extents) {
+        commit.awaitWritten(extent.place());
+        parts.add(reading.read(extent));
+      }
+    }
+    EntryBatch all = EntryBatch.join(parts);
+    return all.isEmpty() ? all : all.cut(all.firstIndex(), maxBytes);
+  }
+
+  @Override
+  public void onRoom(RoomListener listener) {
+    room = listener;
+    IOException lack = commit.lack();
+    if (lack != null) {
+      listener.room(lack);
+    }
+  }
+
+  void room(@Nullable IOException lack) {
+    room.room(lack);
+  }
+
+  @Override
+  public void onFailure(Consumer<IOException> listener) {
+    failure = listener;
+  }
+
+  void failed(IOException cause) {
+    failure.accept(cause);
+  }
+
+  @Override
+  public void seekRoom() {
+    commit.seekRoom();
+  }
+
+  @Override
+  public void waitNoLonger() {
+    commit.giveUp(owner);
+  }
+
+  @Override
+  public SnapshotFiles snapshots() {
+    return snapshots;
+  }
+
+  @Override
+  public long logBytes() {
+    return log.bytes();
+  }
+
+  @Override
+  public long bytesFrom(long index) {
+    return log.bytesFrom(index);
+  }
+
+  @Override
+  public long usableBytes() {
+    try {
+      return directory.segments.disk.usableBytes(directory.segments.directory);
+    } catch (IOException unknown) {
+      return Long.MAX_VALUE;
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    if (!closed) {
+      closed = true;
+      poison.by(new StorageException("it is closed"));
+      snapshots.close();
+      commit.forget(owner);
+      directory.release(identity.group());
+    }
+  }
+}

@@ -1,0 +1,130 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.NewerFormatException;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.Identity;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * {@code DIR/identity} of a host directory: its owner, its starts, and which segments are its log
+ * (host-directory F1). A segment counts from when this file names it, and until it no longer does.
+ *
+ * @param id 64 random bits, with which the incarnation of each of its groups begins
+ * @param durableBlock was durable when the file was written
+ */
+record SharedLogManifest(
+    ClusterId cluster,
+    NodeId node,
+    long id,
+    Identity.Starts starts,
+    long firstSegment,
+    long newestSegment,
+    long durableBlock) {
+  static final String NAME = "identity";
+  private static final String NEXT = "identity.tmp";
+  private static final long MAGIC = 0x3154534f48574f42L; // "BOWHOST1"
+  private static final int VERSION = 1;
+
+  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  private static final int MIN_VERSION = 1;
+
+  private static final int MOST_BYTES = 1 << 20;
+  private static final int NAMES = 56;
+  private static final int NONCES = NAMES + 2 * Fields.NAME_BYTES;
+
+  SharedLogManifest withFirst(long segment) {
+    return new SharedLogManifest(cluster, node, id, starts, segment, newestSegment, durableBlock);
+  }
+
+  SharedLogManifest withNewest(long segment, long block) {
+    return new SharedLogManifest(cluster, node, id, starts, firstSegment, segment, block);
+  }
+
+  SharedLogManifest started(long nonce) {
+    return new SharedLogManifest(
+        cluster, node, id, starts.next(nonce), firstSegment, newestSegment, durableBlock);
+  }
+
+  /** Takes the place of the one before (durability F7). */
+  void publish(Disk disk, Path directory) throws IOException {
+    byte[] bytes = new byte[NONCES + Long.BYTES * starts.nonces().size() + 4];
+    ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+    out.putLong(MAGIC).putInt(VERSION).putInt(starts.nonces().size()).putLong(id);
+    out.putLong(starts.counter())
+        .putLong(firstSegment)
+        .putLong(newestSegment)
+        .putLong(durableBlock);
+    Fields.putName(out, NAMES, cluster.value());
+    Fields.putName(out, NAMES + Fields.NAME_BYTES, node.value());
+    out.position(NONCES);
+    starts.nonces().forEach(out::putLong);
+    out.putInt(Fields.checksum(out, 0, out.position(), new CRC32C()));
+    WholeFile.write(disk, directory.resolve(NEXT), bytes);
+    WholeFile.publish(disk, directory.resolve(NEXT), directory.resolve(NAME));
+  }
+
+  /** By the magic number alone. */
+  static boolean isIn(Disk disk, Path directory) throws IOException {
+    byte[] bytes = WholeFile.read(disk, directory.resolve(NAME), MOST_BYTES);
+    return bytes.length >= Long.BYTES
+        && ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getLong() == MAGIC;
+  }
+
+  static SharedLogManifest read(Disk disk, Path directory) throws IOException {
+    Path file = directory.resolve(NAME);
+    ByteBuffer in =
+        ByteBuffer.wrap(WholeFile.read(disk, file, MOST_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
+    int end = in.limit() - 4;
+    if (end < NONCES || in.getLong(0) != MAGIC) {
+      throw SegmentFiles.damage(
+          file,
+          "it is no identity of a host directory; a group's own directory is opened by GroupBuilder.directory");
+    } else if (in.getInt(end) != Fields.checksum(in, 0, end, new CRC32C())) {
+      throw SegmentFiles.damage(file, "it does not agree with its checksum");
+    } else if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
+      throw new StorageException(
+          new NewerFormatException(file + ": format version " + in.getInt(8)));
+    }
+    try {
+      return decode(in, end);
+    } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+      throw SegmentFiles.damage(file, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static SharedLogManifest decode(ByteBuffer in, int end) {
+    List<Long> nonces = new ArrayList<>();
+    for (int at = NONCES; at < end; at += Long.BYTES) {
+      nonces.add(in.getLong(at));
+    }
+    long first = in.getLong(32);
+    long newest = in.getLong(40);
+    if (nonces.size() != in.getInt(12)
+        || first < 1
+        || newest < first
+        || newest >= Integer.MAX_VALUE
+        || !Fields.isSane(in.getLong(48))) {
+      throw new IllegalArgumentException(
+          "its numbers cannot be: segments " + first + " to " + newest);
+    }
+    return new SharedLogManifest(
+        ClusterId.of(Fields.name(in, NAMES)),
+        NodeId.of(Fields.name(in, NAMES + Fields.NAME_BYTES)),
+        in.getLong(16),
+        new Identity.Starts(in.getLong(24), nonces),
+        first,
+        newest,
+        in.getLong(48));
+  }
+}

@@ -1,0 +1,104 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.model.CorruptFrameException;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Payload;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** Makes the {@link LiveRecordIndex} of a directory from its records, in the order of the log. */
+final class SharedLogReplayer {
+  private final LiveRecordIndex contents = new LiveRecordIndex();
+  private final Map<Incarnation, GroupLogReplayer> groups = new LinkedHashMap<>();
+
+  /** The records of the block that stands, or will stand, at that place. */
+  void block(ByteBuffer records, long place) throws CorruptFrameException {
+    while (records.hasRemaining()) {
+      RecordKind kind = RecordKind.of(records.getInt());
+      int length = records.getInt();
+      Incarnation owner = new Incarnation(records.getLong(), records.getLong());
+      int from = records.position();
+      records.position(from + length);
+      record(
+          kind,
+          owner,
+          Payload.of(records.array(), records.arrayOffset() + from, length),
+          place + BlockHeader.HEADER_BYTES + from);
+    }
+  }
+
+  private void record(RecordKind kind, Incarnation owner, Payload content, long place)
+      throws CorruptFrameException {
+    switch (kind) {
+      case APPEND ->
+          content.writeTo(
+              (bytes, from, length) ->
+                  of(owner).appended(EntryBatch.decode(bytes, from, from + length), place));
+      case MOVED ->
+          content.writeTo(
+              (bytes, from, length) ->
+                  of(owner).moved(EntryBatch.decode(bytes, from, from + length), place));
+      case RESET -> groups.remove(owner);
+      case DESTROYED -> {
+        groups.remove(owner);
+        contents.values.remove(owner);
+      }
+      case IDENTITY, BALLOT, BEGIN, MET, PEER ->
+          content.writeTo(
+              (bytes, from, length) ->
+                  contents.values.found(
+                      owner, kind, Arrays.copyOfRange(bytes, from, from + length), place));
+    }
+  }
+
+  private GroupLogReplayer of(Incarnation owner) {
+    return groups.computeIfAbsent(owner, any -> new GroupLogReplayer());
+  }
+
+  /**
+   * @throws IllegalArgumentException if the records do not fit together
+   */
+  LiveRecordIndex contents(SharedLogManifest head) {
+    LatestMetadataRecords values = contents.values;
+    Set<Incarnation> met = new LinkedHashSet<>();
+    for (Incarnation owner : values.owners(RecordKind.IDENTITY)) {
+      GroupId id =
+          MetadataCodec.identity(
+                  Objects.requireNonNull(values.get(owner, RecordKind.IDENTITY)), head, owner)
+              .group();
+      try {
+        contents.add(
+            id,
+            of(owner)
+                .log(
+                    owner,
+                    MetadataCodec.begin(values.get(owner, RecordKind.BEGIN)),
+                    contents.liveBytes));
+      } catch (IllegalArgumentException e) {
+        throw new IllegalArgumentException("of group '" + id + "' " + e.getMessage(), e);
+      }
+      groups.remove(owner);
+      MetadataCodec.met(values.get(owner, RecordKind.MET))
+          .forEach(other -> met.add(LiveRecordIndex.directoryOf(other)));
+    }
+    if (!groups.isEmpty()) {
+      throw new IllegalArgumentException("no record names the group of " + groups.keySet());
+    }
+    for (Incarnation other : values.owners(RecordKind.PEER)) {
+      if (met.contains(other)) {
+        contents.started(
+            other, MetadataCodec.start(Objects.requireNonNull(values.get(other, RecordKind.PEER))));
+      } else {
+        values.remove(other);
+      }
+    }
+    return contents;
+  }
+}

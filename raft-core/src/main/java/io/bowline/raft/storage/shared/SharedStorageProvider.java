@@ -1,0 +1,121 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.StorageProvider;
+import java.io.IOException;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+
+/** One group's place in a host directory. */
+record SharedStorageProvider(SharedLog directory, GroupId group) implements StorageProvider {
+  /** Makes or finds the group's log. */
+  private interface Opening {
+    GroupLogIndex open() throws StorageException;
+  }
+
+  @Override
+  public boolean exists() {
+    return directory.contents.group(group) != null;
+  }
+
+  @Override
+  public Identity owner() throws StorageException {
+    return identity(found());
+  }
+
+  private GroupLogIndex found() throws StorageException {
+    GroupLogIndex log = directory.contents.group(group);
+    if (log == null) {
+      throw new StorageException(this + " is not there: bootstrap or join makes it");
+    }
+    return log;
+  }
+
+  private Identity identity(GroupLogIndex log) throws StorageException {
+    byte[] content = directory.contents.values.get(log.owner, RecordKind.IDENTITY);
+    if (content == null) {
+      throw new StorageException(this + " was destroyed");
+    }
+    return MetadataCodec.identity(content, directory.segments.head(), log.owner);
+  }
+
+  @Override
+  public RaftStorage bootstrap(
+      ClusterId cluster, GroupId id, NodeId node, Membership list, RandomGenerator random)
+      throws StorageException {
+    return open(cluster, id, node, () -> make(list, Founding.FRESH));
+  }
+
+  @Override
+  public RaftStorage join(
+      ClusterId cluster, GroupId id, NodeId node, Membership self, RandomGenerator random)
+      throws StorageException {
+    return open(cluster, id, node, () -> make(self, Founding.JOINING));
+  }
+
+  @Override
+  public RaftStorage resume(ClusterId cluster, GroupId id, NodeId node, RandomGenerator random)
+      throws StorageException {
+    return open(cluster, id, node, this::found);
+  }
+
+  private GroupLogIndex make(Membership list, Founding begins) throws StorageException {
+    if (exists()) {
+      throw new StorageException(this + " is there already: resume it, or destroy it first");
+    }
+    SharedLogManifest head = directory.segments.head();
+    LiveRecordIndex contents = directory.contents;
+    Incarnation owner = directory.identities.newIncarnation();
+    byte[] identity =
+        MetadataCodec.encode(
+            Identity.begun(head.cluster(), group, head.node(), owner, list, begins, 0));
+    GroupLogIndex log =
+        new GroupLogIndex(owner, LogShape.EMPTY, new EntryExtentList(), contents.liveBytes);
+    Consumer<BlockBuilder> record =
+        block -> {
+          contents.values.put(block, owner, RecordKind.IDENTITY, identity);
+          contents.add(group, log);
+        };
+    directory.commit.await(
+        new PendingWrite(
+            owner, RecordKind.HEADER_BYTES + identity.length, record, true, any -> {}));
+    return log;
+  }
+
+  private RaftStorage open(ClusterId cluster, GroupId id, NodeId node, Opening opening)
+      throws StorageException {
+    SharedLogManifest head = directory.segments.head();
+    Identity.requireSame(toString(), "cluster", head.cluster().value(), cluster.value());
+    Identity.requireSame(toString(), "group", group.value(), id.value());
+    Identity.requireSame(toString(), "node", head.node().value(), node.value());
+    directory.take(group);
+    directory.fenceLock.readLock().lock();
+    try {
+      GroupLogIndex log = opening.open();
+      Identity identity = identity(log);
+      identity.requireNotFenced(toString());
+      SharedGroupStorage storage = new SharedGroupStorage(directory, identity, log);
+      directory.opened(group, storage);
+      return storage;
+    } catch (IOException e) {
+      directory.release(group);
+      throw StorageException.of(this + " cannot be opened", e);
+    } finally {
+      directory.fenceLock.readLock().unlock();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "group '" + group + "' of " + directory.segments.directory;
+  }
+}

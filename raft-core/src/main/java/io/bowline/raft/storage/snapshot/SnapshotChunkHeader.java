@@ -1,0 +1,129 @@
+package io.bowline.raft.storage.snapshot;
+
+import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.NewerFormatException;
+import io.bowline.raft.model.SnapshotCompression;
+import io.bowline.raft.model.SnapshotId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A snapshot file is a run of chunks, and this is what stands before the payload of each
+ * (docs/design/snapshot-format.md). It names the snapshot and its own place, so that a chunk that
+ * was written elsewhere, or for another snapshot, is none.
+ *
+ * @param compression {@link SnapshotCompression#code} of a part of the state; else 0
+ * @param payloadBytes behind the header; zeros up to the next multiple of {@link #ALIGNMENT} follow
+ */
+record SnapshotChunkHeader(
+    Kind kind, int compression, SnapshotId id, long position, int payloadBytes, int payloadCrc) {
+  /** The part that the payload belongs to; the order is that of the file. */
+  enum Kind {
+    /** What the snapshot stands for; the first one, and the only one of its kind. */
+    META(1),
+    /** A part of the sessions. */
+    SESSIONS(2),
+    /** A part of the state machine's state. */
+    STATE(3),
+    /** The footer: how much there is of both. */
+    END(4);
+
+    private final int code;
+
+    Kind(int code) {
+      this.code = code;
+    }
+
+    static @Nullable Kind of(int code) {
+      for (Kind kind : values()) {
+        if (kind.code == code) {
+          return kind;
+        }
+      }
+      return null;
+    }
+  }
+
+  static final int ALIGNMENT = 4096;
+  static final int HEADER_BYTES = 64;
+
+  /** With its header. */
+  static final int MOST_BYTES = 256 << 10;
+
+  static final int MOST_PAYLOAD = MOST_BYTES - HEADER_BYTES;
+  private static final long MAGIC = 0x3150414e53574f42L; // "BOWSNAP1"
+  private static final int VERSION = 1;
+
+  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  private static final int MIN_VERSION = 1;
+
+  private static final int CRC_AT = HEADER_BYTES - 4;
+
+  /** Header, payload and padding. */
+  static int paddedBytes(int payloadBytes) {
+    return (HEADER_BYTES + payloadBytes + ALIGNMENT - 1) & -ALIGNMENT;
+  }
+
+  /** Where the next one begins. */
+  long end() {
+    return position + paddedBytes(payloadBytes);
+  }
+
+  /** Writes the header at the beginning of the buffer; moves no position. */
+  void encode(ByteBuffer out, CRC32C crc) {
+    out.putLong(0, MAGIC).putInt(8, VERSION).putInt(12, kind.code);
+    out.putLong(16, id.high()).putLong(24, id.low()).putLong(32, position);
+    out.putInt(40, payloadBytes).putInt(44, payloadCrc).putInt(48, compression).putLong(52, 0);
+    out.putInt(CRC_AT, Fields.checksum(out, 0, CRC_AT, crc));
+  }
+
+  /**
+   * Reads the chunk that begins the buffer and checks its payload, too.
+   *
+   * @param found how many bytes of it were read
+   */
+  static SnapshotChunkHeader decode(ByteBuffer in, int found, long position, CRC32C crc)
+      throws IOException {
+    if (found < HEADER_BYTES) {
+      throw new IOException("it ends at byte " + (position + found) + ", without a footer");
+    }
+    if (in.getLong(0) != MAGIC || in.getInt(CRC_AT) != Fields.checksum(in, 0, CRC_AT, crc)) {
+      throw new IOException("at byte " + position + " no chunk begins");
+    }
+    Kind kind = Kind.of(in.getInt(12));
+    int compression = in.getInt(48);
+    int most = kind == Kind.STATE ? SnapshotCompression.MOST_CODE : 0;
+    if (in.getInt(8) < MIN_VERSION
+        || in.getInt(8) > VERSION
+        || kind == null
+        || compression < 0
+        || compression > most) {
+      throw new StorageException(
+          new NewerFormatException(
+              "the chunk at byte "
+                  + position
+                  + ", of version "
+                  + in.getInt(8)
+                  + ", kind "
+                  + in.getInt(12)
+                  + ", compression "
+                  + compression
+                  + ","));
+    }
+    int length = in.getInt(40);
+    if (in.getLong(32) != position || length < 0 || length > MOST_PAYLOAD) {
+      throw new IOException(
+          "the chunk at byte " + position + " was written for byte " + in.getLong(32));
+    }
+    if (found < HEADER_BYTES + length
+        || in.getInt(44) != Fields.checksum(in, HEADER_BYTES, length, crc)) {
+      throw new IOException(
+          "the " + length + " bytes of the chunk at byte " + position + " fail their checksum");
+    }
+    SnapshotId id = new SnapshotId(in.getLong(16), in.getLong(24));
+    return new SnapshotChunkHeader(kind, compression, id, position, length, in.getInt(44));
+  }
+}

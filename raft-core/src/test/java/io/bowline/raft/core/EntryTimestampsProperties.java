@@ -1,0 +1,49 @@
+package io.bowline.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.LongStream;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+/** The runs of times say what a plain list of them says, for each entry that is not settled. */
+class EntryTimestampsProperties {
+  @Property(tries = 50)
+  void eachTimeIsKnownUntilItIsSettled(@ForAll long seed) {
+    Random random = new Random(seed);
+    EntryTimestamps runs = new EntryTimestamps();
+    List<Long> times = new ArrayList<>(List.of(0L));
+    int settled = 0;
+    for (int step = 0; step < 200; step++) {
+      if (random.nextInt(20) == 0) {
+        settled = random.nextInt(settled, times.size());
+      } else if (random.nextInt(30) == 0) {
+        int first = random.nextInt(settled, times.size()) + 1;
+        runs.truncate(first);
+        times.subList(first, times.size()).clear();
+      } else {
+        append(runs, times, settled, random);
+      }
+      long[] known = LongStream.range(settled, times.size()).map(runs::timeAt).toArray();
+      assertThat(known).isEqualTo(times.stream().skip(settled).mapToLong(time -> time).toArray());
+    }
+  }
+
+  /** A batch that begins with up to two entries that are here already. */
+  private static void append(EntryTimestamps runs, List<Long> times, int settled, Random random) {
+    int first = times.size();
+    for (int more = random.nextInt(3); more >= 0; more--) {
+      times.add(times.get(times.size() - 1) + random.nextInt(2));
+    }
+    List<EntryBatch> entries = new ArrayList<>();
+    for (int index = Math.max(1, first - random.nextInt(3)); index < times.size(); index++) {
+      entries.add(TestNode.command(new EntryId(index, 1), 0, times.get(index)));
+    }
+    runs.append(EntryBatch.join(entries), first, settled);
+  }
+}

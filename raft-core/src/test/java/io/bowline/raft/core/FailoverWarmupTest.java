@@ -1,0 +1,17 @@
+package io.bowline.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.NodeId;
+import org.junit.jupiter.api.Test;
+
+class FailoverWarmupTest {
+  @Test
+  void itsNodeIsElectedCommitsAndHandsOver() {
+    CoreStatus end = FailoverWarmup.play();
+
+    assertThat(end.commitIndex()).as("its own entry, and a proposal").isEqualTo(2);
+    assertThat(end.term()).isEqualTo(3);
+    assertThat(end.leader()).isEqualTo(NodeId.of("other"));
+  }
+}

@@ -1,0 +1,274 @@
+package io.bowline.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.MemberChange.AddLearner;
+import io.bowline.raft.model.MemberChange.AddVoter;
+import io.bowline.raft.model.MemberChange.Demote;
+import io.bowline.raft.model.MemberChange.Describe;
+import io.bowline.raft.model.MemberChange.Move;
+import io.bowline.raft.model.MemberChange.Promote;
+import io.bowline.raft.model.MemberChange.RaiseApplicationLevel;
+import io.bowline.raft.model.MemberChange.RaiseFeatureLevel;
+import io.bowline.raft.model.MemberChange.Remove;
+import io.bowline.raft.model.MemberChange.RemoveLearner;
+import io.bowline.raft.model.MemberChange.Replace;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome.Reason;
+import io.bowline.raft.model.MembershipOutcome.Refused;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Origin;
+import io.bowline.raft.model.RecordText;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Each refusal of a change, beside the nearest change that may be. */
+class ReconfigurationPlannerTest {
+  private static final NodeId N1 = id(1);
+  private static final NodeId N2 = id(2);
+  private static final NodeId N3 = id(3);
+
+  private final Map<NodeId, ReplicaInfo> met = new TreeMap<>();
+  private Membership members = voters(2);
+
+  ReconfigurationPlannerTest() {
+    IntStream.rangeClosed(1, 101).forEach(i -> answers(id(i), i));
+  }
+
+  private static NodeId id(int number) {
+    return NodeId.of("n" + number);
+  }
+
+  private void answers(NodeId id, long directory) {
+    met.put(id, new ReplicaInfo(new Incarnation(0, directory), 1, 1));
+  }
+
+  private static Membership voters(int count) {
+    return Membership.of(
+        IntStream.rangeClosed(1, count)
+            .mapToObj(i -> Member.voter(id(i), "n" + i + ":1").named(new Incarnation(0, i)))
+            .toArray(Member[]::new));
+  }
+
+  private ReconfigurationPlanner of(MemberChange... changes) {
+    return ReconfigurationPlanner.of(members, List.of(changes), met::get);
+  }
+
+  private static @Nullable Reason reason(@Nullable Refused refused) {
+    return refused == null ? null : refused.reason();
+  }
+
+  private @Nullable Reason refusal(MemberChange... changes) {
+    return reason(of(changes).refused());
+  }
+
+  /** Each entry on the way, as text. */
+  private List<String> change(MemberChange... changes) {
+    List<Membership> steps = Steps.of(members, List.of(changes), met::get);
+    members = steps.get(steps.size() - 1);
+    return steps.stream()
+        .skip(1)
+        .map(
+            step ->
+                RecordText.write(new Effect.MembershipChanged(0, step))
+                    .replaceFirst(".*?membership=", "")
+                    .replaceAll("/n\\d+:1", ""))
+        .toList();
+  }
+
+  private void firstStepOf(MemberChange change) {
+    members = of(change).next(1, Origin.NONE);
+  }
+
+  @Test
+  void aVoterIsALearnerFirstAndTakesAPlaceInOneJointStep() {
+    assertThat(change(new Replace(N2, N3, "n3:1")))
+        .containsExactly(
+            "{n1#1 n2#2 n3:learner#3}", "{n1#1 n2:leaving#2 n3:joining#3}", "{n1#1 n3#3 -2@3}");
+  }
+
+  @Test
+  void anIdStandsTwiceWhileItsNewDirectoryComesIn() {
+    change(new Describe(N2, 5, List.of("zone")));
+    assertThat(refusal(new Replace(N2, N2, "n2:1"))).isEqualTo(Reason.SAME_DIRECTORY);
+    answers(N2, 0xb);
+
+    assertThat(change(new Replace(N2, N2, "n2:1")))
+        .containsExactly(
+            "{n1#1 n2#2!5 n2:learner#b!5}",
+            "{n1#1 n2:leaving#2!5 n2:joining#b!5}",
+            "{n1#1 n2#b!5 -2@3}");
+    assertThat(members.member(N2)).extracting("attributes").isEqualTo(List.of("zone"));
+  }
+
+  /** Case B24: a joiner that failed blocks nothing. */
+  @Test
+  void aSecondNewDirectoryTakesThePlaceOfOneThatFailed() {
+    answers(N2, 0xb);
+    firstStepOf(new Replace(N2, N2, "n2:1"));
+    assertThat(
+            List.of(
+                new Promote(N2),
+                new Demote(N2),
+                new Move(N2, "x:1"),
+                new AddVoter(N2, "n2:1"),
+                new Replace(N2, N3, "n3:1")))
+        .allSatisfy(change -> assertThat(refusal(change)).isEqualTo(Reason.ID_TAKEN));
+    assertThat(of(new RemoveLearner(N2)).next(7, Origin.NONE).members())
+        .isEqualTo(voters(2).members());
+    answers(N2, 0xc);
+
+    assertThat(change(new Replace(N2, N2, "n2:1")))
+        .startsWith("{n1#1 n2#2 n2:learner#c -b@1}")
+        .endsWith("{n1#1 n2#c -b@1 -2@3}");
+  }
+
+  @Test
+  void aLearnerIsReplacedInOneEntry() {
+    change(new AddLearner(N3, "n3:1"));
+    answers(N3, 0xc);
+
+    assertThat(change(new Replace(N3, N3, "n3:1")))
+        .containsExactly("{n1#1 n2#2 n3:learner#c -3@1}");
+    assertThat(change(new Replace(N3, id(4), "n4:1")))
+        .containsExactly("{n1#1 n2#2 n4:learner#4 -3@1 -c@1}");
+  }
+
+  @Test
+  void anIdAndAnAddressHaveOneOwner() {
+    assertThat(of(new AddVoter(N2, "n2:1")).isTrue()).isTrue();
+    assertThat(refusal(new AddVoter(N2, "n2:2"))).isEqualTo(Reason.ID_TAKEN);
+    assertThat(refusal(new Replace(N1, N2, "n2:1"))).isEqualTo(Reason.ID_TAKEN);
+    assertThat(refusal(new Remove(N2), new AddVoter(N2, "n2:1"))).isEqualTo(Reason.ID_TAKEN);
+    assertThat(refusal(new AddLearner(N3, "n2:1"))).isEqualTo(Reason.ADDRESS_TAKEN);
+    assertThat(refusal(new Replace(N2, N3, "n2:1"))).isEqualTo(Reason.ADDRESS_TAKEN);
+    assertThat(refusal(new Remove(N2), new AddVoter(N3, "n2:1"))).isEqualTo(Reason.ADDRESS_TAKEN);
+    assertThat(refusal(new Move(N1, "n2:1"))).isEqualTo(Reason.ADDRESS_TAKEN);
+    answers(N2, 0xb);
+    assertThat(refusal(new AddVoter(N2, "n2:1"))).isEqualTo(Reason.ID_TAKEN);
+
+    assertThat(change(new Move(N1, "n1:2"))).containsExactly("{n1#1/n1:2 n2#2}");
+  }
+
+  @Test
+  void aNodeIsMetBeforeItIsAdded() {
+    met.clear();
+
+    assertThat(of(new AddVoter(N3, "n3:1")).sought(true))
+        .containsExactly(new ProspectiveMember(N3, "n3:1"));
+    assertThat(of(new Replace(N2, N2, "n2:2")).sought(true))
+        .containsExactly(new ProspectiveMember(N2, "n2:2"));
+    assertThat(of(new AddVoter(N3, "n3:1")).isTrue()).isFalse();
+    assertThat(of(new AddVoter(N2, "n2:1")).sought(false))
+        .as("it may be another directory")
+        .hasSize(1);
+    assertThat(of(new AddVoter(N2, "n2:1")).sought(true)).isEmpty();
+  }
+
+  @Test
+  void aLearnerIsNotTakenForAVoterNorTheReverse() {
+    change(new AddLearner(N3, "n3:1"));
+
+    assertThat(List.of(new Remove(N3), new RemoveLearner(N2), new AddLearner(N2, "n2:1")))
+        .allSatisfy(change -> assertThat(refusal(change)).isEqualTo(Reason.WRONG_ROLE));
+  }
+
+  @Test
+  void whatIsSoAlreadyIsTrueAndAMistakeOfWhoHasSeenIt() {
+    change(new AddLearner(N3, "n3:1"));
+    Map<MemberChange, Reason> mistakes =
+        Map.of(
+            new Demote(N3),
+            Reason.WRONG_ROLE,
+            new Move(N2, "n2:1"),
+            Reason.UNCHANGED,
+            new Remove(id(9)),
+            Reason.UNKNOWN_MEMBER,
+            new Replace(id(9), N2, "n2:1"),
+            Reason.UNKNOWN_MEMBER);
+
+    mistakes.forEach(
+        (change, reason) -> {
+          assertThat(of(change).isTrue()).isTrue();
+          assertThat(reason(of(change).mistake())).isEqualTo(reason);
+        });
+    assertThat(of(new Promote(N2)).mistake()).isNull();
+    assertThat(refusal(new Replace(id(9), N3, "n3:1")))
+        .as("n3 is no voter")
+        .isEqualTo(Reason.UNKNOWN_MEMBER);
+  }
+
+  @Test
+  void aRemovedDirectoryStaysRemoved() {
+    change(new Remove(N2));
+
+    assertThat(of(new AddLearner(N2, "n2:1")).refused())
+        .asString()
+        .contains("REMOVED", "index 2", "tools renew");
+    assertThat(refusal(new Promote(N2))).isEqualTo(Reason.UNKNOWN_MEMBER);
+    assertThat(refusal(new Replace(N2, N2, "n2:1"))).isEqualTo(Reason.UNKNOWN_MEMBER);
+  }
+
+  @Test
+  void theLast64RemovedOnesAreRemembered() {
+    for (int i = 0; i <= Membership.MAX_REMOVED; i++) {
+      answers(N3, 1000 + i);
+      change(new AddLearner(N3, "n3:1"));
+      change(new RemoveLearner(N3));
+    }
+
+    assertThat(members.removedAt(new Incarnation(0, 1000))).isEmpty();
+    assertThat(members.removedAt(new Incarnation(0, 1001))).isPresent();
+  }
+
+  @Test
+  void aVoterIsLeftAndTheFirstRefusalIsTold() {
+    MemberChange one = new Demote(N1);
+    MemberChange other = new Remove(N2);
+
+    assertThat(refusal(one, other)).isEqualTo(Reason.LAST_VOTER);
+    assertThat(refusal(one, other, new AddVoter(N3, "n3:1"))).isNull();
+    assertThat(refusal(one, other, new Promote(N3), new AddLearner(id(4), "n1:1")))
+        .isEqualTo(Reason.UNKNOWN_MEMBER);
+  }
+
+  @Test
+  void membersAndAttributesAreBounded() {
+    members = voters(Membership.MAX_MEMBERS - 1);
+    change(new AddLearner(id(100), "n100:1"));
+
+    assertThat(refusal(new AddLearner(id(101), "n101:1"))).isEqualTo(Reason.TOO_MANY);
+    assertThat(refusal(new Replace(N1, id(101), "n101:1"))).isEqualTo(Reason.TOO_MANY);
+    assertThat(refusal(new Describe(N1, 0, List.of("x".repeat(65))))).isEqualTo(Reason.INVALID);
+  }
+
+  @Test
+  void aLevelIsRaisedWhenAllSayThatTheyCanAndNeverFalls() {
+    change(new AddLearner(N3, "n3:1"));
+    met.replaceAll(
+        (id, was) ->
+            id.equals(N3) || id.equals(id(4)) ? was : new ReplicaInfo(was.incarnation(), 2, 3));
+    assertThat(refusal(new RaiseFeatureLevel(2))).as("a learner cannot").isEqualTo(Reason.TOO_OLD);
+    met.remove(N3);
+    assertThat(reason(of(new RaiseFeatureLevel(2)).doubt())).isEqualTo(Reason.TOO_OLD);
+    assertThat(of(new RaiseFeatureLevel(2)).isTrue()).isFalse();
+    change(new RemoveLearner(N3));
+    assertThat(refusal(new RaiseApplicationLevel(4))).isEqualTo(Reason.TOO_OLD);
+
+    change(new RaiseApplicationLevel(3));
+    change(new MemberChange.Settings(GroupSettings.defaults()));
+
+    assertThat(members.settings()).isEqualTo(GroupSettings.defaults().withLevels(1, 3));
+    assertThat(members.members()).extracting(Member::applicationLevel).containsOnly(3);
+    assertThat(refusal(new RaiseApplicationLevel(2))).isEqualTo(Reason.INVALID);
+    assertThat(refusal(new AddLearner(id(4), "n4:1"))).isEqualTo(Reason.TOO_OLD);
+  }
+}

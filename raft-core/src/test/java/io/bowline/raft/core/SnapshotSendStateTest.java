@@ -1,0 +1,49 @@
+package io.bowline.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.SnapshotId;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** When the next part of a snapshot may go to a peer. */
+class SnapshotSendStateTest {
+  private final SnapshotSendState sending = new SnapshotSendState();
+
+  @Test
+  void aPartThatDidNotLeaveWaitsForAnAnswerOrForAnotherConnection() {
+    sending.ask();
+    sending.failed(100);
+    assertThat(sending.maySend(100)).as("nothing was heard").isFalse();
+
+    sending.alive(100, 10);
+    assertThat(sending.maySend(99)).isFalse();
+    assertThat(sending.maySend(100)).isTrue();
+
+    sending.ask();
+    sending.failed(200);
+    sending.interrupted();
+    assertThat(sending.maySend(101)).as("the connection is new").isTrue();
+  }
+
+  /** As one does whose disk is full. */
+  @Test
+  void aPeerThatKeepsNoPartGetsItAgainAfterGrowingPauses() {
+    SnapshotId snapshot = new SnapshotId(7, 1);
+    List<Long> sentAt = new ArrayList<>();
+    for (long now = 0; now < 1_000; now += 10) {
+      sending.alive(now, 30);
+      if (sending.maySend(now)) {
+        sending.sent(snapshot, now);
+        sentAt.add(now);
+      }
+    }
+    assertThat(sentAt).containsExactly(0L, 30L, 90L, 210L, 450L, 690L, 930L);
+
+    sending.has(snapshot, 100);
+    sending.sent(snapshot, 1_000);
+    sending.alive(1_030, 30);
+    assertThat(sending.maySend(1_030)).as("it has taken something since").isTrue();
+  }
+}

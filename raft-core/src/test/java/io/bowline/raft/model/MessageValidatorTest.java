@@ -1,0 +1,38 @@
+package io.bowline.raft.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * One message of a replication that no leader reaches would make a follower deaf to all that come.
+ */
+class MessageValidatorTest {
+  private static final NodeId N2 = NodeId.of("n2");
+
+  private static List<Message> ofReplication(int replication) {
+    return List.of(
+        new Message.AppendEntries(N2, 1, replication, EntryId.ZERO, EntryBatch.EMPTY, 0),
+        new Message.AppendReply(N2, 1, replication, true, 0, 0, List.of()),
+        new Message.Heartbeat(N2, 1, replication, 1, 0, 0),
+        new Message.HeartbeatReply(N2, 1, replication, 1));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-1, Message.MAX_REPLICATION + 1, Integer.MAX_VALUE})
+  void aReplicationThatNobodyReachesIsRefused(int replication) {
+    assertThat(ofReplication(replication))
+        .extracting(Message::problem)
+        .containsOnly("no leader comes to replication " + replication + " in its term");
+  }
+
+  @Test
+  void theLargestReplicationIsHeard() {
+    assertThat(ofReplication(Message.MAX_REPLICATION))
+        .extracting(Message::problem)
+        .containsOnlyNulls();
+  }
+}

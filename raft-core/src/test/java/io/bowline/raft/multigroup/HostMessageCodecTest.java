@@ -1,0 +1,93 @@
+package io.bowline.raft.multigroup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class HostMessageCodecTest {
+  private static final GroupId GROUP = GroupId.of("g");
+  private static final NodeId N1 = NodeId.of("n1");
+  private static final HostMessage.Move MOVE = new HostMessage.Move(GROUP, 3, N1, NodeId.of("n2"));
+  private static final HostMessage.Nonce NONCE = new HostMessage.Nonce(3, 4);
+  private static final HostMessage GUARDED =
+      new HostMessage.Guarded(
+          2, NONCE, new Incarnation(5, 6), new HostMessage.Make(1, GROUP, null));
+  private static final HostMessage CHALLENGE = new HostMessage.Challenge(1, NONCE, null);
+  private static final List<HostMessage> ALL =
+      List.of(
+          new HostMessage.Roll(1, -2, 3),
+          new HostMessage.RollAnswer(1, 2, false, List.of(4L, -5L)),
+          new HostMessage.Leads(
+              true, List.of(new LeaderReport(GROUP, N1, 2, 70, List.of(MOVE.to())))),
+          MOVE,
+          new HostMessage.Moved(MOVE, 4),
+          new HostMessage.Make(1, GROUP, null),
+          new HostMessage.Make(1, GROUP, Membership.of(Member.voter(N1, "h:1"))),
+          new HostMessage.Destroy(2, GROUP, new FoundingId(5, 6)),
+          GUARDED,
+          new HostMessage.Guarded(
+              0, null, null, new HostMessage.Destroy(2, GROUP, new FoundingId(5, 6))),
+          CHALLENGE,
+          new HostMessage.Answer(2, "no"));
+
+  private static byte[] bytes(HostMessage word) {
+    ByteBuffer view = HostMessageCodec.encode(word).view();
+    byte[] bytes = new byte[view.remaining()];
+    view.get(bytes);
+    return bytes;
+  }
+
+  @Test
+  void eachKindComesBackAsItWas() {
+    assertThat(ALL.stream().map(Object::getClass).distinct())
+        .hasSameSizeAs(
+            Stream.of(HostMessage.class, HostMessage.Request.class)
+                .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
+                .filter(Class::isRecord)
+                .toList());
+    ALL.forEach(
+        word -> assertThat(HostMessageCodec.decode(HostMessageCodec.encode(word))).isEqualTo(word));
+  }
+
+  @Test
+  void theBytesAreThoseOfTheDesign() {
+    assertThat(HexFormat.of().formatHex(bytes(MOVE)))
+        .isEqualTo("04" + "000167" + "0000000000000003" + "00026e31" + "00026e32");
+  }
+
+  @Test
+  void guardedRequestAndChallengeKeepTheirEncoding() {
+    String nonce = "0000000000000003" + "0000000000000004";
+    String incarnation = "0000000000000005" + "0000000000000006";
+    String join = "06" + "0000000000000001" + "000167";
+    assertThat(HexFormat.of().formatHex(bytes(GUARDED)))
+        .isEqualTo("09" + "0000000000000002" + "01" + nonce + "01" + incarnation + join);
+    assertThat(HexFormat.of().formatHex(bytes(CHALLENGE)))
+        .isEqualTo("0a" + "0000000000000001" + nonce + "00");
+  }
+
+  @Test
+  void noBytesMakeItThrow() {
+    Random random = new Random(1);
+    for (int i = 0; i < 50_000; i++) {
+      byte[] bytes = bytes(ALL.get(i % ALL.size()));
+      bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
+      Payload bent =
+          Payload.of(bytes, 0, random.nextBoolean() ? bytes.length : random.nextInt(bytes.length));
+      assertThatCode(() -> HostMessageCodec.decode(bent)).doesNotThrowAnyException();
+    }
+  }
+}

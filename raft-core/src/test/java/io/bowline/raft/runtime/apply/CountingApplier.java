@@ -1,0 +1,70 @@
+package io.bowline.raft.runtime.apply;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.raft.storage.snapshot.Snapshots;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+
+/** Counts its commands; its snapshot is that number and some padding. */
+public final class CountingApplier implements Applier, Applier.Snapshots {
+  public long count;
+  int padding;
+  int restores;
+  int captures;
+  int closedCaptures;
+
+  // What it does besides, such as to throw.
+  public Runnable inApply = () -> {};
+  Runnable inCapture = () -> {};
+  Runnable inWrite = () -> {};
+  Runnable inRestore = () -> {};
+
+  @Override
+  public void apply(Commands commands) {
+    while (commands.next()) {
+      inApply.run();
+      commands.reply(++count);
+    }
+  }
+
+  @Override
+  public byte[] encodeReply(Object reply) {
+    return reply.toString().getBytes(UTF_8);
+  }
+
+  @Override
+  public Snapshots snapshots() {
+    return this;
+  }
+
+  @Override
+  public Captured capture() {
+    inCapture.run();
+    captures++;
+    byte[] state = ByteBuffer.allocate(Long.BYTES + padding).putLong(count).array();
+    return new Captured() {
+      @Override
+      public void writeTo(OutputStream out) throws IOException {
+        inWrite.run();
+        out.write(state);
+      }
+
+      @Override
+      public void close() {
+        closedCaptures++;
+      }
+    };
+  }
+
+  @Override
+  public void restore(InputStream state) throws IOException {
+    count = -1;
+    inRestore.run();
+    count = new DataInputStream(state).readLong();
+    restores++;
+  }
+}

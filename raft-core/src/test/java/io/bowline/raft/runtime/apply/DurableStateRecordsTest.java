@@ -1,0 +1,185 @@
+package io.bowline.raft.runtime.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.core.Effect;
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.runtime.log.EntryEncoder;
+import io.bowline.raft.runtime.session.SessionTable;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.directory.Entries;
+import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.snapshot.Snapshots;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What a machine with a store of its own keeps for us comes back, and only beside its own log. */
+class DurableStateRecordsTest {
+  private static final SessionKey KEY = new SessionKey(3, 4);
+
+  private final Store store = new Store();
+  private final RaftStorage storage = logOfTwoTerms();
+
+  DurableStateRecordsTest() throws StorageException {}
+
+  /** Records by their keys in hex. */
+  private static final class Store implements Applier.Durable {
+    final Map<String, byte[]> values = new TreeMap<>();
+
+    @Override
+    public List<StateRecord> stored() {
+      return values.entrySet().stream()
+          .map(one -> StateRecord.put(HexFormat.of().parseHex(one.getKey()), one.getValue()))
+          .toList();
+    }
+
+    @Override
+    public void store(List<StateRecord> changes) {
+      changes.forEach(
+          change ->
+              values.compute(HexFormat.of().formatHex(change.key()), (key, old) -> change.value()));
+    }
+  }
+
+  /** A snapshot up to 10@3, then 11 to 12 of term 3 and 13 to 14 of term 4. */
+  private static RaftStorage logOfTwoTerms() throws StorageException {
+    CrashDisk disk = new CrashDisk();
+    try (RaftStorage first = Fixture.bootstrap(disk)) {
+      Fixture.saveBallot(first, 4);
+      Snapshots.publish(Objects.requireNonNull(first.snapshots()), 10, 0, 1);
+      first.beginBehind(Snapshots.meta(10), failure -> assertThat(failure).isNull());
+      Fixture.append(first, Entries.batch(11, 3, 2, 1), Entries.batch(13, 4, 2, 1));
+    }
+    return Fixture.resume(disk);
+  }
+
+  private DurableStateRecords open() throws StorageException {
+    return new DurableStateRecords(store, storage, Fixture.record(storage));
+  }
+
+  private SnapshotMeta held() throws StorageException {
+    return Objects.requireNonNull(open().held());
+  }
+
+  private static void answer(
+      SessionTable sessions, long sequence, long lowestWanted, Payload reply) {
+    SessionHeader header = new SessionHeader(7, KEY, sequence, lowestWanted);
+    sessions.lookup(header, 100 + sequence);
+    sessions.record(header, 7 + sequence, reply);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"9, 2", "10, 3", "11, 3", "12, 3", "13, 4", "14, 4"})
+  void aStateWithinItsLogOrBeforeItIsTaken(long index, long term) throws StorageException {
+    store.store(open().after(Entries.batch(index, term, 1, 1)));
+
+    assertThat(held().last()).isEqualTo(new EntryId(index, term));
+    assertThat(held().replicatedTime()).isEqualTo(index * 1000);
+    assertThat(held().membership())
+        .isEqualTo(new EntryBatch.MembershipAt(EntryId.ZERO, Fixture.record(storage)));
+    assertThat(open().isTorn()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "10, 2, another entry",
+    "11, 4, another entry",
+    "12, 4, another entry",
+    "14, 3, another entry",
+    "15, 4, ends at 14@4"
+  })
+  void aStateOfAnotherLogIsRefused(long index, long term, String why) throws StorageException {
+    store.store(open().after(Entries.batch(index, term, 1, 1)));
+
+    assertThatThrownBy(this::open).isInstanceOf(StorageException.class).hasMessageContaining(why);
+  }
+
+  @Test
+  void membershipAndSessionsComeBack() throws StorageException {
+    Membership changed =
+        new Membership(Fixture.record(storage).members(), new GroupSettings(1L << 40, 5, 6, 0, 1));
+    DurableStateRecords first = open();
+    first.sessions().open(7, new SessionOpening(KEY, ""), 100);
+    answer(first.sessions(), 1, 1, Payload.of(new byte[5]));
+    store.store(
+        first.after(EntryEncoder.encode(new Effect.AppendOwn(1, new EntryId(11, 3), changed, 1))));
+    answer(first.sessions(), 2, 2, SessionTable.UNENCODABLE);
+    answer(first.sessions(), 3, 2, Payload.of(new byte[] {1, 2}));
+    store.store(first.after(Entries.batch(12, 3, 1, 1)));
+
+    assertThat(held().membership())
+        .isEqualTo(new EntryBatch.MembershipAt(new EntryId(11, 3), changed));
+    assertThat(open().sessions().maxReplies()).isEqualTo(6);
+    assertThat(open().sessions().hash()).isEqualTo(first.sessions().hash());
+    assertThat(store.values).as("position, membership, a session, two replies").hasSize(5);
+    assertThat(first.after(Entries.batch(13, 4, 1, 1))).as("nothing is written twice").hasSize(1);
+  }
+
+  @Test
+  void aRestoreLeavesNothingOfTheStateBefore() throws Exception {
+    DurableStateRecords state = open();
+    assertThat(state.isTorn()).isFalse();
+    state.sessions().open(2, new SessionOpening(new SessionKey(1, 1), ""), 1);
+    store.store(state.after(Entries.batch(2, 1, 1, 1)));
+    state.sessions().open(3, new SessionOpening(new SessionKey(2, 2), ""), 1);
+    SessionTable restored = new SessionTable(GroupSettings.defaults());
+    restored.open(7, new SessionOpening(KEY, ""), 100);
+    answer(restored, 1, 1, Payload.of(new byte[5]));
+
+    state.restores();
+    assertThat(open().isTorn()).isTrue();
+    assertThat(open().held()).isNull();
+    state.restored(Snapshots.meta(10), restored);
+
+    assertThat(held().last()).isEqualTo(new EntryId(10, 3));
+    assertThat(held().membership()).isEqualTo(Snapshots.meta(10).membership());
+    assertThat(open().sessions().hash()).isEqualTo(restored.hash());
+    answer(restored, 2, 1, Payload.EMPTY);
+    store.store(state.after(Entries.batch(11, 3, 1, 1)));
+    assertThat(open().sessions().hash()).isEqualTo(restored.hash());
+  }
+
+  @Test
+  void eachRecordOfAWrongLengthIsRefusedWithTheWayOut() throws StorageException {
+    DurableStateRecords state = open();
+    state.sessions().open(7, new SessionOpening(KEY, ""), 100);
+    answer(state.sessions(), 1, 1, Payload.EMPTY);
+    store.store(state.after(Entries.batch(11, 3, 1, 1)));
+
+    new TreeMap<>(store.values)
+        .forEach(
+            (key, whole) -> {
+              for (int more : new int[] {-1, 1}) {
+                store.values.put(key, Arrays.copyOf(whole, whole.length + more));
+                assertThatThrownBy(this::open)
+                    .as(key)
+                    .isInstanceOf(StorageException.class)
+                    .hasMessageContaining("built anew");
+              }
+              store.values.put(key, whole);
+            });
+    Objects.requireNonNull(store.values.get("00"))[0]++;
+    assertThatThrownBy(this::open).hasMessageContaining("version");
+    store.values.remove("00");
+    assertThatThrownBy(this::open).hasMessageContaining("no position");
+  }
+}

@@ -1,0 +1,153 @@
+package io.bowline.raft.runtime.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.CountingDisk;
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.model.SnapshotCompression;
+import io.bowline.raft.runtime.exec.ForwardingEnvironment;
+import io.bowline.raft.runtime.exec.ManualEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.SnapshotThrottle;
+import io.bowline.raft.runtime.observe.NodeEventListener;
+import io.bowline.raft.runtime.observe.SnapshotProgress;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.storage.snapshot.Snapshots;
+import java.io.IOException;
+import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A process that has no descriptors left does not know whether a snapshot is damaged. */
+public class SnapshotRestorerTest {
+  private static final EntryId LAST = new EntryId(7, 3);
+  private static final int STATE_BYTES = 1000;
+
+  private final CrashDisk files = new CrashDisk();
+  private final CountingDisk disk = new CountingDisk(files);
+  private final SnapshotProgress board =
+      new SnapshotProgress(new ManualEnvironment(), new Quiet(), (kind, text) -> {});
+  private CompatibilityLevels levels = new CompatibilityLevels(1);
+  private int pauses;
+  private int pausesUntilDescriptors = Integer.MAX_VALUE;
+  private byte[] restored = {};
+
+  @BeforeEach
+  void publish() throws IOException {
+    Snapshots.publish(Snapshots.on(files), LAST.index(), 0, STATE_BYTES);
+  }
+
+  @Test
+  void itWaitsForDescriptorsAndRestoresThen() throws Exception {
+    SnapshotFiles snapshots = Snapshots.on(disk);
+    disk.limitTo(0);
+    pausesUntilDescriptors = 3;
+
+    assertThat(restore(snapshots).restore(0)).isNotNull();
+
+    assertThat(pauses).isEqualTo(3);
+    assertThat(restored).isEqualTo(Snapshots.content(-LAST.index(), STATE_BYTES));
+  }
+
+  @Test
+  void itGivesUpWithoutCallingTheFileDamaged() throws Exception {
+    SnapshotFiles snapshots = Snapshots.on(disk);
+    disk.limitTo(0);
+
+    assertThatThrownBy(() -> restore(snapshots).restore(0)).hasMessageContaining("no descriptors");
+    assertThatThrownBy(snapshots::newest)
+        .isInstanceOfSatisfying(
+            StorageException.class, error -> assertThat(error.retryable()).isTrue());
+
+    assertThat(snapshots.kept()).containsExactly(LAST);
+    disk.limitTo(10);
+    assertThat(snapshots.newest()).isEqualTo(Snapshots.meta(LAST.index()));
+  }
+
+  @Test
+  void aWholeFileThatCannotBeOpenedAgainIsNoWorkUnderWay() throws Exception {
+    SnapshotFiles snapshots = Snapshots.on(disk);
+    snapshots.verify(LAST, Snapshots.FREE);
+    disk.limitTo(0);
+    assertThatThrownBy(() -> restore(snapshots).restore(0)).hasMessageContaining("no descriptors");
+    assertThat(board.underWay()).isEmpty();
+
+    disk.limitTo(10);
+    files.delete(Snapshots.file(LAST.index()));
+    assertThat(restore(snapshots).restore(0)).isNull();
+    assertThat(snapshots.kept()).isEmpty();
+  }
+
+  /** As a leader's may be, which comes while the node runs. */
+  @Test
+  void oneOfAHigherApplicationLevelIsNeitherGivenToTheMachineNorDamaged() throws Exception {
+    SnapshotFiles snapshots = Snapshots.on(disk);
+    levels = new CompatibilityLevels(0);
+
+    assertThatThrownBy(() -> restore(snapshots).restore(0))
+        .hasMessageContaining("needs application level 1, and this application has level 0");
+
+    assertThat(restored).isEmpty();
+    assertThat(snapshots.kept()).containsExactly(LAST);
+  }
+
+  private SnapshotRestorer restore(SnapshotFiles snapshots) {
+    NodeEnvironment environment =
+        new ForwardingEnvironment(NodeEnvironment.real("test", Runnable::run, disk)) {
+          @Override
+          public void pause(long nanos) {
+            if (++pauses == pausesUntilDescriptors) {
+              disk.limitTo(10);
+            }
+          }
+        };
+    return new SnapshotRestorer(
+        snapshots,
+        new Applier.Snapshots() {
+          @Override
+          public Applier.Captured capture() {
+            throw new AssertionError("nobody asked for a snapshot");
+          }
+
+          @Override
+          public void restore(InputStream state) throws IOException {
+            restored = state.readAllBytes();
+          }
+        },
+        environment,
+        new SnapshotThrottle(environment, 1 << 30),
+        board,
+        SnapshotCompression.NONE,
+        levels);
+  }
+
+  public static class Quiet implements NodeEventListener {
+    @Override
+    public void removed(long index) {}
+
+    @Override
+    public void roleChanged(NodeRole role, long term, @Nullable NodeId leader) {}
+
+    @Override
+    public void membershipChanged(Membership membership) {}
+
+    @Override
+    public void serving(boolean serving) {}
+
+    @Override
+    public void snapshotTaken(long index, long bytes) {}
+
+    @Override
+    public void stateRestored(long index) {}
+
+    @Override
+    public void halted(String reason, @Nullable Throwable cause) {}
+  }
+}

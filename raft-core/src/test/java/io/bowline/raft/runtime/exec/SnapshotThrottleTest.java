@@ -1,0 +1,42 @@
+package io.bowline.raft.runtime.exec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.CrashDisk;
+import org.junit.jupiter.api.Test;
+
+/** A node moves so many bytes of snapshots a second, and owes nobody what it has not used. */
+class SnapshotThrottleTest {
+  private static final long MILLI = 1_000_000L;
+  private static final int MEBIBYTE = 1 << 20;
+
+  private long now = -7_000 * MILLI; // a monotonic clock begins anywhere
+  private final SnapshotThrottle throttle =
+      new SnapshotThrottle(
+          new ForwardingEnvironment(NodeEnvironment.real("test", Runnable::run, new CrashDisk())) {
+            @Override
+            public long nanoTime() {
+              return now;
+            }
+          },
+          MEBIBYTE);
+
+  @Test
+  void eachByteTakesItsTime() {
+    assertThat(throttle.pauseNanos(MEBIBYTE / 4)).isEqualTo(250 * MILLI);
+    assertThat(throttle.pauseNanos(MEBIBYTE / 4)).isEqualTo(500 * MILLI);
+  }
+
+  @Test
+  void shortPausesAddUp() {
+    assertThat(throttle.pauseNanos(4 << 10)).isZero(); // 3.9 ms
+    assertThat(throttle.pauseNanos(4 << 10)).isBetween(7 * MILLI, 8 * MILLI);
+  }
+
+  @Test
+  void timeThatWasNotUsedIsGone() {
+    now += 60_000 * MILLI;
+
+    assertThat(throttle.pauseNanos(MEBIBYTE)).isEqualTo(1_000 * MILLI);
+  }
+}

@@ -1,0 +1,257 @@
+package io.bowline.raft.runtime.exec;
+
+import static io.bowline.raft.Polling.await;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.threads.DeferredWakeups;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Threads of a stage: who waits for whom. */
+class StageExecutorTest {
+  private final Semaphore threadsLeft = new Semaphore(1_000);
+  private final StageExecutor executor = new StageExecutor("stage", 4, this::start);
+  private final CountDownLatch stuck = new CountDownLatch(1);
+
+  @AfterEach
+  void release() {
+    stuck.countDown();
+    executor.close();
+  }
+
+  private void start(Thread thread) {
+    if (!threadsLeft.tryAcquire()) {
+      throw new OutOfMemoryError("unable to create native thread");
+    }
+    thread.start();
+  }
+
+  private void waitForEver() {
+    try {
+      stuck.await();
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private CompletableFuture<Thread> whoRuns() {
+    CompletableFuture<Thread> who = new CompletableFuture<>();
+    executor.execute(() -> who.complete(Thread.currentThread()));
+    return who.orTimeout(20, SECONDS);
+  }
+
+  @Test
+  void noTaskWaitsWhileAThreadMayStillBeStarted() {
+    for (int i = 0; i < 3; i++) {
+      executor.execute(this::waitForEver);
+
+      assertThat(whoRuns().join()).isNotNull();
+    }
+    assertThat(executor.threads()).isLessThanOrEqualTo(4);
+  }
+
+  @Test
+  void tasksOfABurstThatMayBlockGetAThreadEachAtItsEnd() {
+    awaitAsleep(whoRuns().join());
+    CountDownLatch last = new CountDownLatch(1);
+
+    DeferredWakeups.run(
+        () -> {
+          executor.execute(this::waitForEver);
+          executor.execute(this::waitForEver);
+          executor.execute(last::countDown);
+          assertThat(executor.threads()).isOne();
+        });
+
+    await().until(() -> last.getCount() == 0);
+  }
+
+  @Test
+  void shortTasksOfABurstShareAThreadUntilOneIsStuck() throws InterruptedException {
+    BlockingQueue<Runnable> looks = new LinkedBlockingQueue<>();
+    StageExecutor thrifty = StageExecutor.ofShortTasks("short", 4, looks::add);
+    CompletableFuture<Thread> first = new CompletableFuture<>();
+    thrifty.execute(() -> first.complete(Thread.currentThread()));
+    awaitAsleep(first.orTimeout(20, SECONDS).join());
+    Semaphore begun = new Semaphore(0);
+
+    DeferredWakeups.run(
+        () -> {
+          for (int i = 0; i < 4; i++) {
+            thrifty.execute(
+                () -> {
+                  begun.release();
+                  waitForEver();
+                });
+          }
+        });
+
+    for (int threads = 1; threads < 4; threads++) {
+      assertThat(thrifty.threads()).isEqualTo(threads);
+      looks.remove().run();
+    }
+
+    assertThat(begun.tryAcquire(4, 20, SECONDS)).isTrue();
+    thrifty.close();
+  }
+
+  @Test
+  void noStageHasMoreThanThirtyOneThreads() {
+    StageExecutor wide = new StageExecutor("wide", 100);
+    for (int i = 0; i < 40; i++) {
+      wide.execute(this::waitForEver);
+    }
+
+    assertThat(wide.threads()).isEqualTo(31);
+    wide.close();
+  }
+
+  @Test
+  void tasksThatFollowOneAnotherHaveOneThread() {
+    for (int i = 0; i < 100; i++) {
+      whoRuns().join();
+      await().pollInterval(Duration.ofMillis(1)).until(() -> executor.engaged() == 0);
+    }
+
+    assertThat(executor.threads()).isEqualTo(1);
+  }
+
+  @Test
+  void whoHandsItselfOverAgainWaitsBehindTheOthers() {
+    List<String> order = new ArrayList<>();
+    StageExecutor alone = new StageExecutor("alone", 1);
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    alone.execute(this::waitForEver);
+    Runnable[] again = new Runnable[1];
+    again[0] =
+        () -> {
+          order.add("a");
+          if (order.size() < 4) {
+            alone.execute(again[0]);
+          } else {
+            done.complete(null);
+          }
+        };
+    alone.execute(again[0]);
+    alone.execute(() -> order.add("b"));
+
+    stuck.countDown();
+
+    done.orTimeout(20, SECONDS).join();
+    assertThat(order).containsExactly("a", "b", "a", "a");
+    alone.close();
+  }
+
+  @Test
+  void aTaskThatThrowsOrLeavesAnInterruptHarmsNoOther() {
+    executor.execute(
+        () -> {
+          Thread.currentThread().interrupt();
+          throw new StackOverflowError();
+        });
+    CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
+    executor.execute(() -> interrupted.complete(Thread.currentThread().isInterrupted()));
+
+    assertThat(interrupted.orTimeout(20, SECONDS).join()).isFalse();
+    await().until(() -> executor.engaged() == 0);
+  }
+
+  @Test
+  void threadsEndWithTheStageAndALateTaskIsRunAllTheSame() {
+    Thread worker = whoRuns().join();
+    await().until(() -> worker.getState() == Thread.State.WAITING);
+
+    executor.close();
+
+    for (int late = 0; late < 6; late++) {
+      await().until(() -> executor.threads() == 0);
+      assertThat(whoRuns().join()).isNotNull();
+    }
+    await().until(() -> executor.threads() == 0);
+  }
+
+  @Test
+  void withoutANewThreadATaskWaitsForAnOldOneOrIsRefusedWhereThereIsNone() {
+    threadsLeft.drainPermits();
+    CompletableFuture<String> ran = new CompletableFuture<>();
+    assertThatThrownBy(() -> executor.execute(() -> ran.complete("refused")))
+        .isInstanceOf(RejectedExecutionException.class);
+    assertThat(executor.engaged()).isZero();
+
+    threadsLeft.release();
+    executor.execute(this::waitForEver);
+    executor.execute(() -> ran.complete("waited"));
+    stuck.countDown();
+
+    assertThat(ran.orTimeout(20, SECONDS).join()).isEqualTo("waited");
+    assertThat(executor.threads()).isOne();
+  }
+
+  @Test
+  void withoutANewThreadASleeperIsWoken() {
+    Thread sleeper = sleepsWhileATaskWaits(this::waitForEver, () -> {}).get(0);
+    threadsLeft.drainPermits();
+
+    assertThat(whoRuns().join()).isSameAs(sleeper);
+  }
+
+  /** A parked thread may wake up without a reason. */
+  @Test
+  void aThreadThatWokeUpByItselfAndGotStuckIsNotTakenForASleeper() {
+    Semaphore holdsFirst = new Semaphore(0);
+    Semaphore holdsSecond = new Semaphore(0);
+    List<Thread> both =
+        sleepsWhileATaskWaits(
+            holdsSecond::acquireUninterruptibly, holdsFirst::acquireUninterruptibly);
+
+    LockSupport.unpark(both.get(0));
+    await().until(holdsFirst::hasQueuedThreads);
+    holdsSecond.release();
+    awaitAsleep(both.get(1));
+
+    assertThat(whoRuns().join()).isSameAs(both.get(1));
+    holdsFirst.release();
+  }
+
+  /** Two threads: the first sleeps, the second runs a task that has handed itself over again. */
+  private List<Thread> sleepsWhileATaskWaits(Runnable restOfFirstRun, Runnable secondRun) {
+    Thread first = whoRuns().join();
+    awaitAsleep(first);
+    Semaphore holdsFirst = new Semaphore(0);
+    executor.execute(holdsFirst::acquireUninterruptibly);
+    await().until(holdsFirst::hasQueuedThreads);
+    CompletableFuture<Thread> second = new CompletableFuture<>();
+    executor.execute(
+        new Runnable() {
+          @Override
+          public void run() {
+            if (Thread.currentThread().equals(first)) {
+              secondRun.run();
+              return;
+            }
+            holdsFirst.release();
+            awaitAsleep(first);
+            executor.execute(this); // wakes nobody
+            second.complete(Thread.currentThread());
+            restOfFirstRun.run();
+          }
+        });
+    return List.of(first, second.orTimeout(20, SECONDS).join());
+  }
+
+  private static void awaitAsleep(Thread worker) {
+    await().until(() -> worker.equals(LockSupport.getBlocker(worker)));
+  }
+}

@@ -1,0 +1,75 @@
+package io.bowline.raft.runtime.exec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A call into code that is not the library's: what comes of it, for the caller and the thread. */
+class UserCodeGuardTest {
+  private final UserCodeGuard foreign =
+      new UserCodeGuard(
+          NodeEnvironment.real("test", Runnable::run, new CrashDisk()),
+          GroupId.of("g"),
+          NodeId.of("n1"));
+
+  @Test
+  void whatItThrowsIsNotItsCallers() {
+    List<String> called = new ArrayList<>();
+    foreign.call(
+        "a test",
+        () -> {
+          called.add("thrower");
+          throw new IllegalStateException("thrown by a test");
+        });
+    assertThat(called).containsExactly("thrower");
+  }
+
+  @Test
+  void anInterruptThatIsLeftBehindIsCleared() {
+    for (int i = 0; i < 2; i++) {
+      Thread.currentThread().interrupt();
+      UserCodeGuard.clean("a test that interrupts");
+      assertThat(Thread.currentThread().isInterrupted()).isFalse();
+    }
+  }
+
+  /** Each line of it would be one for every call. */
+  @Test
+  void nothingIsToldOfCodeThatLeavesNoInterrupt() {
+    ByteArrayOutputStream heard = new ByteArrayOutputStream();
+    PrintStream before = System.err;
+    System.setErr(new PrintStream(heard, true, StandardCharsets.UTF_8));
+    try {
+      UserCodeGuard.clean("a tidy test");
+      Thread.currentThread().interrupt();
+      UserCodeGuard.clean("an untidy test");
+    } finally {
+      System.setErr(before);
+    }
+    assertThat(heard.toString(StandardCharsets.UTF_8))
+        .contains("an untidy test left the interrupt flag set")
+        .doesNotContain("a tidy test");
+  }
+
+  @Test
+  void onlyMemoryThatHasRunOutEndsTheNode() {
+    List<Throwable> fatal = new ArrayList<>();
+    foreign.onFatal(fatal::add);
+
+    foreign.threw("a test", new IllegalStateException("thrown by a test"));
+    foreign.threw("a test", new StackOverflowError());
+    assertThat(fatal).isEmpty();
+
+    OutOfMemoryError full = new OutOfMemoryError("thrown by a test");
+    foreign.threw("a test", full);
+    assertThat(fatal).containsExactly(full);
+  }
+}

@@ -1,0 +1,109 @@
+package io.bowline.raft.runtime.observe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.model.Peer;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class PeerMetricsSamplerTest {
+  private static final NodeId N2 = NodeId.of("n2");
+  private static final Peer DIRECTORY = new Peer(N2, new Incarnation(1, 2));
+  private static final long SECOND = 1_000_000_000;
+
+  private final List<String> told = new ArrayList<>();
+  private final PeerMetricsSampler figures =
+      new PeerMetricsSampler(
+          RecordedMetrics.reportingTo(
+              new NodeMetrics.Sink() {
+                @Override
+                public void set(String name, long value) {}
+
+                @Override
+                public void set(String name, NodeId peer, long value) {
+                  told.add(name + " of " + peer + " = " + value);
+                }
+
+                @Override
+                public void add(String name, long delta) {}
+
+                @Override
+                public void time(String name, long nanos) {}
+              }),
+          index -> (10 - index) * 40);
+
+  private static CoreStatus core(List<CoreStatus.Replication> peers) {
+    NodeId self = NodeId.of("n1");
+    Membership members = Membership.of(Member.voter(self, "a:1"), Member.voter(N2, "b:2"));
+    EntryId last = new EntryId(9, 3);
+    return new CoreStatus(
+        self,
+        NodeRole.LEADER,
+        3,
+        null,
+        self,
+        last,
+        9,
+        7,
+        null,
+        0,
+        members,
+        new EntryBatch.MembershipAt(EntryId.ZERO, members),
+        peers);
+  }
+
+  private static CoreStatus leading(String state, long matchIndex) {
+    return core(
+        List.of(
+            new CoreStatus.Replication(
+                DIRECTORY, state, 1, matchIndex + 1, matchIndex, 80, null, null)));
+  }
+
+  @Test
+  void aLeaderTellsLagBytesUnderWayAndState() {
+    figures.turned(-5 * SECOND, () -> leading("replicate", 7));
+
+    assertThat(told)
+        .containsExactly(
+            "bowline.peer.lag.entries of n2 = 2",
+            "bowline.peer.lag.bytes of n2 = 80",
+            "bowline.peer.inflight.bytes of n2 = 80",
+            "bowline.peer.state of n2 = 2");
+  }
+
+  @Test
+  void aNodeThatLeadsNoMoreTellsZerosOnce() {
+    figures.turned(0, () -> leading("probe", 0));
+    told.clear();
+
+    figures.turned(SECOND, () -> core(List.of()));
+    figures.turned(2 * SECOND, () -> core(List.of()));
+
+    assertThat(told)
+        .containsExactly(
+            "bowline.peer.lag.entries of n2 = 0",
+            "bowline.peer.lag.bytes of n2 = 0",
+            "bowline.peer.inflight.bytes of n2 = 0",
+            "bowline.peer.state of n2 = 0");
+  }
+
+  @Test
+  void turnsThatFollowOneAnotherCostNoPicture() {
+    figures.turned(0, () -> leading("probe", 0));
+
+    figures.turned(
+        SECOND / 5,
+        () -> {
+          throw new AssertionError("a picture was made");
+        });
+  }
+}

@@ -1,0 +1,97 @@
+package io.bowline.raft.runtime.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.core.Effect;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class DeferredSendsTest {
+  private static final NodeId SELF = NodeId.of("n1");
+  private static final Peer LEADER = new Peer(NodeId.of("n2"), new Incarnation(0, 2));
+
+  private final List<Effect.Send> out = new ArrayList<>();
+  private final DeferredSends held = new DeferredSends(out::add);
+
+  private static Effect.Send reply(long term, long match, long afterWrite) {
+    return new Effect.Send(
+        LEADER, new Message.AppendReply(SELF, term, 1, true, match, match, List.of()), afterWrite);
+  }
+
+  @Test
+  void aPromiseWaitsForItsWrite() {
+    Effect.Send promise = reply(2, 5, 3);
+    held.send(promise);
+    held.durable(2);
+    assertThat(out).isEmpty();
+
+    held.durable(3);
+
+    assertThat(out).containsExactly(promise);
+  }
+
+  @Test
+  void aPromiseOfATermThatIsOverIsDropped() {
+    held.send(reply(2, 5, 3));
+    held.term(3);
+
+    held.durable(3);
+
+    assertThat(out).isEmpty();
+  }
+
+  @Test
+  void ofSeveralMatchesThatOneFsyncSetsFreeTheLastIsSent() {
+    Effect.Send last = reply(2, 7, 5);
+    held.send(reply(2, 5, 3));
+    held.send(reply(2, 6, 4));
+    held.send(last);
+
+    held.durable(5);
+
+    assertThat(out).containsExactly(last);
+  }
+
+  @Test
+  void aVoteIsNeverSaidBetterByAnAppendReply() {
+    Effect.Send vote = new Effect.Send(LEADER, new Message.VoteReply(SELF, 2, true), 3);
+    held.send(vote);
+    held.send(reply(2, 5, 3));
+
+    held.durable(3);
+
+    assertThat(out).hasSize(2).contains(vote);
+  }
+
+  @Test
+  void onlyAMatchOfTheSameReplicationTermAndPeerSaysAnotherOneBetter() {
+    Effect.Send match = reply(2, 5, 1);
+    Effect.Send refusal =
+        new Effect.Send(LEADER, new Message.AppendReply(SELF, 2, 1, false, 5, 5, List.of()), 1);
+    Effect.Send ofAnother =
+        new Effect.Send(LEADER, new Message.AppendReply(SELF, 2, 2, true, 5, 5, List.of()), 1);
+    Effect.Send toAnother =
+        new Effect.Send(new Peer(LEADER.id(), new Incarnation(0, 3)), match.message(), 1);
+
+    for (Effect.Send later :
+        List.of(refusal, ofAnother, toAnother, reply(3, 5, 1), reply(2, 4, 1))) {
+      assertThat(setFree(match, later)).containsExactly(match, later);
+    }
+    assertThat(setFree(refusal, match)).containsExactly(refusal, match);
+    assertThat(setFree(match, match)).containsExactly(match);
+  }
+
+  private static List<Effect.Send> setFree(Effect.Send first, Effect.Send second) {
+    List<Effect.Send> sent = new ArrayList<>();
+    DeferredSends both = new DeferredSends(sent::add);
+    both.send(first);
+    both.send(second);
+    both.durable(1);
+    return sent;
+  }
+}

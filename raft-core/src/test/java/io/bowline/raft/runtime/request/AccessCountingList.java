@@ -1,0 +1,25 @@
+package io.bowline.raft.runtime.request;
+
+import java.util.AbstractList;
+import java.util.List;
+
+/** A list that counts how often its elements are looked at: for tests of what something costs. */
+public final class AccessCountingList<T> extends AbstractList<T> {
+  private final List<T> elements;
+  public int looks;
+
+  public AccessCountingList(List<T> elements) {
+    this.elements = elements;
+  }
+
+  @Override
+  public T get(int index) {
+    looks++;
+    return elements.get(index);
+  }
+
+  @Override
+  public int size() {
+    return elements.size();
+  }
+}

@@ -1,0 +1,89 @@
+package io.bowline.raft.runtime.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.TransportHandler.ReplySink;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Clients hear of committed memberships only, once, and while they are connected. */
+class MembershipPublisherTest {
+  private static final GroupId GROUP = GroupId.of("g");
+  private static final FoundingId FOUNDING = new FoundingId(1, 2);
+
+  private final MembershipPublisher news =
+      new MembershipPublisher(
+          GROUP,
+          new UserCodeGuard(
+              NodeEnvironment.real("test", Runnable::run, new CrashDisk()), GROUP, NodeId.of("a")));
+
+  private void committed(long index, String... ids) {
+    Stream<Member> members = Stream.of(ids).map(id -> Member.voter(NodeId.of(id), id));
+    news.committed(FOUNDING, index, Membership.of(members.toArray(Member[]::new)));
+  }
+
+  private static ClientReply told(long index, String... addresses) {
+    return new ClientReply.Members(FOUNDING, index, List.of(addresses));
+  }
+
+  @Test
+  void whoGreetsHearsTheNewestCommittedListAndLaterEachOtherOne() {
+    committed(0, "a");
+    committed(5, "a", "b");
+    Connection client = new Connection().greet();
+    assertThat(client.heard).containsExactly(told(5, "a", "b"));
+
+    committed(9, "b");
+    committed(12, "b");
+
+    assertThat(client.heard).containsExactly(told(5, "a", "b"), told(9, "b"));
+  }
+
+  @Test
+  void aConnectionThatHasEndedIsForgottenAlsoIfItEndedFirst() {
+    Connection late = new Connection().greet();
+    late.greetings.end();
+    Connection early = new Connection();
+    early.greetings.end();
+    early.greet();
+
+    committed(0, "a");
+
+    assertThat(late.heard).isEmpty();
+    assertThat(early.heard).isEmpty();
+  }
+
+  private final class Connection implements ReplySink {
+    final Greetings greetings = new Greetings();
+    final List<ClientReply> heard = new ArrayList<>();
+
+    Connection greet() {
+      ReplyBuffer buffer = new ReplyBuffer(this);
+      news.follow(greetings, buffer);
+      buffer.flush();
+      return this;
+    }
+
+    @Override
+    public void reply(List<ClientReply> replies) {
+      heard.addAll(replies);
+    }
+
+    @Override
+    public Greetings greetings() {
+      return greetings;
+    }
+  }
+}

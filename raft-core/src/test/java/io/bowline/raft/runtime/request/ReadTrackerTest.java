@@ -1,0 +1,63 @@
+package io.bowline.raft.runtime.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.ManualNode;
+import io.bowline.raft.runtime.exec.DeadlineTimer;
+import io.bowline.raft.runtime.exec.ManualEnvironment;
+import io.bowline.raft.runtime.observe.RecordedMetrics;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Reads that have ended are let go, also when no other read comes behind them. */
+class ReadTrackerTest {
+  private final CompletionBatch outcomes =
+      new CompletionBatch(new AdmissionControl(ManualNode.CONFIG, () -> 0));
+  private final List<Refusal> told = new ArrayList<>();
+  private final ReadTracker reads =
+      new ReadTracker(
+          outcomes,
+          () -> 1,
+          new DeadlineTimer(new ManualEnvironment(), Runnable::run, () -> {}),
+          RecordedMetrics.reportingTo(new RecordedMetrics()),
+          ready -> {},
+          () -> 0);
+
+  private Query until(long deadline) {
+    return new Query(ReadMode.linearizable(), 0, deadline, null) {
+      @Override
+      protected Answer run(long lastApplied) {
+        throw new AssertionError("nothing is applied");
+      }
+
+      @Override
+      protected void refused(Refusal refusal) {
+        told.add(refusal);
+      }
+    };
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void expiredReadsAreRefusedAndReleased(boolean confirmed) {
+    reads.add(List.of(until(20), until(10)));
+    reads.submit(0, input -> {});
+    assertThat(reads.trackedBatches()).isOne();
+    if (confirmed) {
+      reads.onConfirmed(1, 1);
+    }
+
+    assertThat(reads.expire(9)).isEqualTo(10);
+    assertThat(reads.expire(11)).isEqualTo(20);
+    assertThat(reads.expire(21)).isEqualTo(DeadlineTimer.NEVER);
+    assertThat(reads.trackedBatches()).isZero();
+    outcomes.deliver(Runnable::run);
+    assertThat(told)
+        .hasSize(2)
+        .allMatch(late -> late.toString().contains(confirmed ? "it was confirmed" : "no quorum"));
+  }
+}

@@ -1,0 +1,86 @@
+package io.bowline.raft.runtime.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.ManualNode;
+import io.bowline.raft.runtime.exec.ManualEnvironment;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A turn answers a bounded share of the reads, so that the state machine has time to apply. */
+class WaitingReadsTest {
+  private final ManualEnvironment world = new ManualEnvironment();
+  private final ApplyDelayEstimator pace = new ApplyDelayEstimator(200 * ManualEnvironment.MILLI);
+  private final WaitingReads reads =
+      new WaitingReads(
+          world,
+          pace,
+          new CompletionBatch(new AdmissionControl(ManualNode.CONFIG, world::nanoTime)));
+  private int answered;
+
+  private void add(int count, long millis, int bytes) {
+    List<Query> queries = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      queries.add(
+          new Query(ReadMode.linearizable(), 0, Long.MAX_VALUE, null) {
+            @Override
+            protected Answer run(long lastApplied) {
+              answered++;
+              world.pause(millis * ManualEnvironment.MILLI);
+              return new Answer(() -> {}, bytes);
+            }
+
+            @Override
+            protected void refused(Refusal refusal) {
+              throw new AssertionError(refusal);
+            }
+          });
+    }
+    reads.add(new WaitingReads.Ready(queries, 5));
+    reads.takeIn();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 0, 2048", "0, 262144, 5", "60, 0, 1", "20, 0, 4", "2, 0, 32", "1, 0, 64"})
+  void aTurnEndsByNumberBytesOrTime(long millis, int bytes, int share) {
+    add(share + 1, millis, bytes);
+    reads.answer(4);
+    assertThat(answered).isZero();
+
+    reads.answer(5);
+    assertThat(answered).isEqualTo(share);
+    assertThat(reads.wantsTurn()).isTrue();
+
+    reads.answer(5);
+    assertThat(answered).isEqualTo(share + 1);
+    assertThat(reads.wantsTurn()).isFalse();
+  }
+
+  @Test
+  void aSlowReadBehindManyQuickOnesIsNoticedSoon() {
+    add(513, 0, 0);
+    add(100, 60, 0);
+
+    reads.answer(5);
+
+    assertThat(answered).isEqualTo(512 + 16);
+  }
+
+  /** Four fit into one turn, twenty do not. */
+  @ParameterizedTest
+  @ValueSource(ints = {4, 20})
+  void admissionLearnsWhatAReadTakes(int count) {
+    add(count, 10, 0);
+
+    reads.answer(5);
+
+    assertThat(pace.refusal(0, 20, world.nanoTime())).isNull();
+    assertThat(pace.refusal(0, 21, world.nanoTime())).isNotNull();
+  }
+}

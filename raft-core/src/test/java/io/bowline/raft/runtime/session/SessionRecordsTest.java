@@ -1,0 +1,103 @@
+package io.bowline.raft.runtime.session;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
+import io.bowline.raft.model.StateRecord;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+/** Stored change by change and loaded again, a session table is what it was, in all it will do. */
+class SessionRecordsTest {
+  private final Map<String, byte[]> stored = new TreeMap<>();
+
+  private void store(List<StateRecord> changes) {
+    for (StateRecord record : changes) {
+      String key = HexFormat.of().formatHex(record.key());
+      byte[] value = record.value();
+      if (value == null) {
+        stored.remove(key);
+      } else {
+        stored.put(key, value);
+      }
+    }
+  }
+
+  private List<StateRecord> all() {
+    List<StateRecord> all = new ArrayList<>();
+    stored.forEach((key, value) -> all.add(StateRecord.put(HexFormat.of().parseHex(key), value)));
+    return all;
+  }
+
+  private static byte[] bytes(SessionTable table) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    table.capture().writeTo(out);
+    return out.toByteArray();
+  }
+
+  @Property(tries = 200)
+  void aTableIsLoadedAsItWas(@ForAll Random random) throws IOException {
+    stored.clear();
+    SessionRecords changes = new SessionRecords();
+    GroupSettings settings =
+        new GroupSettings(
+            TimeUnit.MINUTES.toNanos(10),
+            1 + random.nextInt(5),
+            8,
+            1 << 10,
+            0,
+            Membership.FEATURE_LEVEL);
+    SessionTable table = SessionTable.load(settings, List.of(), changes);
+    List<Long> sessions = new ArrayList<>();
+    long time = 0;
+    for (int index = 1; index < 150; index++) {
+      time += random.nextInt(3) == 0 ? 70_000_000_000L : random.nextInt(2);
+      if (sessions.isEmpty() || random.nextInt(6) == 0) {
+        table.open(index, new SessionOpening(new SessionKey(index, 7), ""), time);
+        sessions.add((long) index);
+      } else {
+        long session = sessions.get(random.nextInt(sessions.size()));
+        long wanted = 1L + random.nextInt(1 + index / 8);
+        SessionHeader header =
+            new SessionHeader(
+                session, new SessionKey(session, 7), wanted + random.nextInt(9), wanted);
+        if (random.nextInt(12) == 0) {
+          table.close(header, time);
+        } else if (table.lookup(header, time) == SessionTable.Verdict.Plain.FRESH) {
+          table.record(header, index, reply(random));
+        }
+      }
+      if (random.nextInt(4) == 0) {
+        store(changes.take());
+        SessionRecords next = new SessionRecords();
+        SessionTable loaded = SessionTable.load(settings, all(), next);
+        assertThat(loaded.hash()).isEqualTo(table.hash());
+        assertThat(bytes(loaded)).isEqualTo(bytes(table));
+        if (random.nextBoolean()) { // the process was started again
+          table = loaded;
+          changes = next;
+        }
+      }
+    }
+  }
+
+  private static Payload reply(Random random) {
+    return random.nextInt(9) == 0
+        ? SessionTable.UNENCODABLE
+        : Payload.of(new byte[random.nextInt(60)]);
+  }
+}

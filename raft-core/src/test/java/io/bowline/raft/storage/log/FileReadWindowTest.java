@@ -1,0 +1,74 @@
+package io.bowline.raft.storage.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.storage.snapshot.Snapshots;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A window shows the bytes of its file wherever it stands, and reads each once on the way forward.
+ */
+class FileReadWindowTest {
+  private static final int MIB = 1 << 20;
+
+  private long read;
+
+  private FileReadWindow onto(byte[] content) throws IOException {
+    DiskFile file = new CrashDisk().create(Path.of("/file"));
+    file.write(ByteBuffer.wrap(content), 0);
+    return new FileReadWindow(
+        new ForwardingDiskFile(file) {
+          @Override
+          public int read(ByteBuffer target, long position) throws IOException {
+            int count = super.read(target, position);
+            read += count;
+            return count;
+          }
+        });
+  }
+
+  private static void shows(FileReadWindow window, byte[] content, int offset, int length)
+      throws IOException {
+    assertThat(window.load(offset, length)).isTrue();
+    assertThat(window.view().slice(window.at(offset), length))
+        .isEqualTo(ByteBuffer.wrap(content, offset, length));
+    assertThat(window.bytes()[window.at(offset)]).isEqualTo(content[offset]);
+  }
+
+  @Test
+  void forwardOverItsEdgesLargerThanItselfAndBack() throws IOException {
+    byte[] content = Snapshots.content(1, 4 * MIB);
+    FileReadWindow window = onto(content);
+
+    shows(window, content, 0, 10);
+    shows(window, content, MIB - 10, 10);
+    assertThat(read).isEqualTo(MIB);
+    shows(window, content, MIB - 10, 11);
+    shows(window, content, MIB, 2 * MIB);
+    assertThat(window.load(3 * MIB, MIB + 1)).isFalse();
+    assertThat(read).isEqualTo(3 * MIB);
+    shows(window, content, 3 * MIB, MIB);
+    shows(window, content, 5, 10);
+  }
+
+  @Test
+  void theEndOfWhatIsNotZeroIsFoundAtEachPlace() throws IOException {
+    for (int last = 0; last < 40; last++) {
+      byte[] content = new byte[40];
+      content[last] = 1;
+      FileReadWindow window = onto(content);
+      for (int from = 0; from <= content.length; from++) {
+        assertThat(window.endOfContent(from)).isEqualTo(Math.max(from, last + 1));
+      }
+    }
+    byte[] large = new byte[3 * MIB];
+    large[MIB + 77] = 1;
+    assertThat(onto(large).endOfContent(3)).isEqualTo(MIB + 78);
+  }
+}

@@ -1,0 +1,108 @@
+package io.bowline.raft.storage.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.NodeId;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The parts of files that are read are those that hold what is asked for, and few others. */
+class SparseLogIndexTest {
+  private static final int ALIGNMENT = 512;
+
+  private final SparseLogIndex index = new SparseLogIndex();
+  private final Segment one = segment(1);
+  private final Segment two = segment(2);
+
+  private static Segment segment(long number) {
+    SegmentHeader header =
+        new SegmentHeader(
+            ClusterId.of("cluster"),
+            GroupId.of("group"),
+            NodeId.of("n1"),
+            new Incarnation(1, 1),
+            number,
+            ALIGNMENT,
+            1,
+            1,
+            1,
+            new EntryId(0, 0));
+    return new Segment(Path.of("segment-" + number), header);
+  }
+
+  /** Two entries in so many bytes. */
+  private void add(Segment in, long offset, long first, int bytes) {
+    EntryId before = new EntryId(first - 1, first == 1 ? 0 : 1);
+    EntryId last = new EntryId(first + 1, 1);
+    index.add(
+        in,
+        new BlockHeader(
+            BlockHeader.Kind.APPEND, 1, offset, 1, 0, 0, before, first, last, 2, bytes, 0, 0),
+        null);
+  }
+
+  @Test
+  void blocksThatFollowOneAnotherAreReadAsOnePart() {
+    add(one, 512, 1, 100);
+    add(one, 1024, 3, 100);
+
+    assertThat(index.find(3, 1)).containsExactly(new SparseLogIndex.Part(one, 512, 1536, 0, 4));
+  }
+
+  @Test
+  void anotherPlaceOrFileIsAnotherPart() {
+    add(one, 512, 1, 100);
+    add(one, 2048, 3, 100);
+    add(two, 2560, 5, 100);
+
+    assertThat(index.find(1, 1 << 20))
+        .containsExactly(
+            new SparseLogIndex.Part(one, 512, 1024, 0, 2),
+            new SparseLogIndex.Part(one, 2048, 2560, 0, 4),
+            new SparseLogIndex.Part(two, 2560, 3072, 0, 6));
+  }
+
+  @Test
+  void onlySoMuchIsReadAsIsAskedFor() {
+    for (int block = 0; block < 5; block++) {
+      add(one, 512 + block * 66_048L, 1 + 2 * block, SparseLogIndex.ANCHOR_BYTES);
+    }
+
+    assertThat(index.find(4, 1)).hasSize(1);
+    assertThat(index.find(4, 100_000)).hasSize(3);
+    assertThat(index.find(4, 100_000)[0].last()).isEqualTo(4);
+    assertThat(index.find(0, 1)).isEmpty();
+    assertThat(index.find(11, 1)).isEmpty();
+  }
+
+  @Test
+  void onlyABlockThatIsLongerThanAnAnchorsReachCostsWorkForEachFrame() {
+    List<Integer> walked = new ArrayList<>();
+    for (int bytes : List.of(100, SparseLogIndex.ANCHOR_BYTES, SparseLogIndex.ANCHOR_BYTES + 1)) {
+      BlockHeader block =
+          new BlockHeader(
+              BlockHeader.Kind.APPEND,
+              1,
+              512,
+              1,
+              0,
+              0,
+              EntryId.ZERO,
+              1,
+              new EntryId(2, 1),
+              2,
+              bytes,
+              0,
+              0);
+      index.add(one, block, visitor -> walked.add(bytes));
+    }
+
+    assertThat(walked).containsExactly(SparseLogIndex.ANCHOR_BYTES + 1);
+  }
+}

@@ -1,0 +1,61 @@
+package io.bowline.raft.storage.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.TermRun;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A log may begin behind any entry: what stands before it is known by its id and its time. */
+class TermAndMembershipIndexTest {
+  private static final EntryId BEFORE = new EntryId(7, 3);
+  private static final long TIME_BEFORE = 50;
+
+  private final TermAndMembershipIndex outline = new TermAndMembershipIndex(BEFORE, TIME_BEFORE);
+  private final AppendValidator rules =
+      new AppendValidator(
+          outline, new EntryReader(new SparseLogIndex(), new SegmentFileCache(new FileDisk())));
+
+  private static EntryBatch entry(long index, long term, long time) {
+    return EntryBatch.builder(new EntryId(index, term), 1, 0, time)
+        .add(EntryType.COMMAND, new byte[0])
+        .build();
+  }
+
+  @Test
+  void withoutEntriesItEndsWithWhatStandsBefore() {
+    assertThat(outline.shape()).isEqualTo(new LogShape(BEFORE, List.of(), List.of(), TIME_BEFORE));
+    assertThat(outline.termAt(7)).isEqualTo(3);
+    assertThatThrownBy(() -> outline.termAt(6)).isInstanceOf(IndexOutOfBoundsException.class);
+  }
+
+  @Test
+  void anOverwriteOfItsFirstEntryLeavesWhatStandsBefore() {
+    outline.append(entry(8, 3, 50));
+    outline.append(entry(9, 4, 60));
+
+    outline.append(entry(8, 5, 70));
+
+    assertThat(outline.shape())
+        .isEqualTo(new LogShape(BEFORE, List.of(new TermRun(5, 8, 8)), List.of(), 70));
+  }
+
+  @Test
+  void itsFirstEntryFollowsWhatStandsBefore() throws StorageException {
+    rules.require(List.of(entry(8, 3, TIME_BEFORE)));
+
+    assertThatThrownBy(() -> rules.require(List.of(entry(7, 3, TIME_BEFORE))))
+        .hasMessageContaining("leaves a gap");
+    assertThatThrownBy(() -> rules.require(List.of(entry(8, 2, TIME_BEFORE))))
+        .hasMessageContaining("falls");
+    assertThatThrownBy(() -> rules.require(List.of(entry(8, 3, TIME_BEFORE - 1))))
+        .hasMessageContaining("falls");
+  }
+}

@@ -1,0 +1,213 @@
+package io.bowline.raft.storage.snapshot;
+
+import static io.bowline.raft.storage.snapshot.Snapshots.FREE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.CountingDisk;
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.SnapshotId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A leader's snapshot comes chunk by chunk, and what has come stays (durability F7). */
+class SnapshotReceiverTest {
+  private static final int STATE = 600_000;
+  private static final EntryId LAST = new EntryId(7, 3);
+  private static final Path TEMP = Snapshots.DIRECTORY.resolve(SnapshotReceiver.TEMP);
+
+  private final CrashDisk sender = new CrashDisk();
+  private final CrashDisk disk = new CrashDisk();
+  private SnapshotReader sent;
+
+  @BeforeEach
+  void write() throws IOException {
+    SnapshotFiles files = Snapshots.on(sender);
+    Snapshots.publish(files, 7, 50_000, STATE);
+    sent = files.open(LAST, FREE);
+  }
+
+  private Message.SnapshotChunk chunk(long offset) throws IOException {
+    return chunk(sent.meta().id(), offset, sent.chunk(offset));
+  }
+
+  private Message.SnapshotChunk chunk(SnapshotId id, long offset, Payload bytes) {
+    return new Message.SnapshotChunk(NodeId.of("n1"), 3, 1, id, LAST, sent.bytes(), offset, bytes);
+  }
+
+  private static byte[] bytes(Payload payload) {
+    byte[] bytes = new byte[payload.length()];
+    payload.view().get(bytes);
+    return bytes;
+  }
+
+  private static SnapshotFiles files(CrashDisk on) throws IOException {
+    return Snapshots.on(on);
+  }
+
+  private long sendFrom(SnapshotFiles intake, long offset, int chunks) throws IOException {
+    long at = offset;
+    for (int i = 0; i < chunks && at < sent.bytes(); i++) {
+      at = intake.store(chunk(at), FREE);
+    }
+    return at;
+  }
+
+  @Test
+  void allOfItIsPublishedWhenItIsWhole() throws IOException {
+    SnapshotFiles files = files(disk);
+
+    assertThat(sendFrom(files, 0, 2)).isLessThan(sent.bytes());
+    assertThat(files.kept()).isEmpty();
+    assertThat(sendFrom(files, files.store(chunk(0), FREE), 100)).isEqualTo(sent.bytes());
+    assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
+    assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta()); // asked again
+
+    Snapshots.requireWhole(files, LAST, 50_000, STATE);
+    assertThat(disk.files()).containsExactly(Snapshots.file(7));
+  }
+
+  @Test
+  void whatHasComeStaysOverARestartAsFarAsItIsWhole() throws IOException {
+    long at = sendFrom(files(disk), 0, 3);
+    byte[] partial = disk.content(TEMP).clone();
+    partial[partial.length / 2] ^= 1;
+
+    SnapshotFiles again = files(disk);
+    assertThat(again.store(chunk(0), FREE)).isEqualTo(at);
+    again.close();
+    disk.spoil(TEMP, partial);
+    long whole = files(disk).store(chunk(at), FREE);
+
+    assertThat(whole).isPositive().isLessThan(at);
+  }
+
+  @Test
+  void whatHasComeOfAnotherOneIsOfNoUse() throws IOException {
+    SnapshotFiles intake = files(disk);
+    sendFrom(intake, 0, 3);
+    Snapshots.publish(Snapshots.on(sender), 8, 50_000, STATE);
+    SnapshotReader other = Snapshots.on(sender).open(new EntryId(8, 3), FREE);
+
+    SnapshotId id = other.meta().id();
+    assertThat(intake.store(chunk(id, 4096, other.chunk(4096)), FREE)).isZero();
+    assertThat(intake.store(chunk(id, 0, other.chunk(0)), FREE)).isEqualTo(4096);
+  }
+
+  @Test
+  void aChunkThatIsNotWholeComesAgain() throws IOException {
+    SnapshotFiles intake = files(disk);
+    byte[] bytes = bytes(sent.chunk(0));
+    bytes[70] ^= 1;
+
+    assertThat(intake.store(chunk(sent.meta().id(), 0, Payload.of(bytes)), FREE)).isZero();
+    assertThat(intake.store(chunk(0), FREE)).isEqualTo(4096);
+    Payload half = Payload.of(Arrays.copyOf(bytes(sent.chunk(4096)), 4096));
+    assertThat(intake.store(chunk(sent.meta().id(), 4096, half), FREE)).isEqualTo(4096);
+  }
+
+  /** It rots between its arrival and the reading back: only what is not whole comes again. */
+  @Test
+  void whatRottedMeanwhileIsNotPublished() throws IOException {
+    SnapshotFiles files = files(disk);
+    sendFrom(files, 0, 100);
+    byte[] rotten = disk.content(TEMP).clone();
+    rotten[rotten.length - 10_000] ^= 1;
+    disk.spoil(TEMP, rotten);
+
+    assertThat(files.complete(sent.meta().id(), FREE)).isNull();
+    long whole = files.store(chunk(0), FREE);
+    assertThat(whole).isPositive().isLessThan(sent.bytes());
+    assertThat(sendFrom(files, whole, 100)).isEqualTo(sent.bytes());
+    assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
+    assertThat(files.kept()).containsExactly(LAST);
+  }
+
+  /** A power cut may leave a file's length without what was written there. */
+  @Test
+  void whatIsWrongAsAWholeComesAgainFromTheBeginning() throws IOException {
+    SnapshotFiles files = files(disk);
+    sendFrom(files, 0, 100);
+    disk.spoil(TEMP, Arrays.copyOf(disk.content(TEMP), (int) sent.bytes() + 4096));
+
+    assertThat(files.complete(sent.meta().id(), FREE)).isNull();
+    assertThat(sendFrom(files, files.store(chunk(0), FREE), 100)).isEqualTo(sent.bytes());
+    assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
+  }
+
+  @Test
+  void aFullDiskTakesNoneAndKeepsItsRoom() throws IOException {
+    disk.limitTo(400_000);
+    SnapshotFiles files = new SnapshotFiles(disk, Snapshots.DIRECTORY, 100_000);
+
+    assertThatThrownBy(() -> files.store(chunk(0), FREE))
+        .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.retryable()).isTrue())
+        .hasMessageContaining("100000 of them are kept for the log");
+    assertThat(disk.files()).isEmpty();
+  }
+
+  @Test
+  void whatALeaderBeganToSendGoesWithTheNextOwnOne() throws IOException {
+    SnapshotFiles files = files(disk);
+    sendFrom(files, 0, 3);
+
+    Snapshots.publish(files, 6, 10, 10);
+    assertThat(disk.files()).contains(TEMP);
+    Snapshots.publish(files, 8, 10, 10);
+
+    assertThat(disk.files()).containsExactlyInAnyOrder(Snapshots.file(6), Snapshots.file(8));
+  }
+
+  /** A second force may succeed without writing (durability D-e). */
+  @Test
+  void whatCouldNotBeForcedComesAgainFromTheBeginning() throws IOException {
+    SnapshotFiles files = files(disk);
+    sendFrom(files, 0, 100);
+    disk.failForce(1);
+
+    assertThat(files.complete(sent.meta().id(), FREE)).isNull();
+    assertThat(files.complete(sent.meta().id(), FREE)).isNull();
+
+    assertThat(files.store(chunk(0), FREE)).isEqualTo(4096);
+    sendFrom(files, 4096, 100);
+    assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
+    Snapshots.requireWhole(files(disk.afterPowerCut(false)), LAST, 50_000, STATE);
+  }
+
+  /** Nothing is durable because it was read (durability D-h). */
+  @Test
+  void whatAnEarlierProcessCouldNotForceIsWrittenAnew() throws IOException {
+    SnapshotFiles files = files(disk);
+    long at = sendFrom(files, 0, 100);
+    disk.failForce(1);
+    files.complete(sent.meta().id(), FREE);
+
+    CrashDisk after = disk.afterProcessCrash();
+    SnapshotFiles next = files(after);
+    assertThat(next.store(chunk(at), FREE)).isEqualTo(at);
+    assertThat(next.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
+
+    Snapshots.requireWhole(files(after.afterPowerCut(false)), LAST, 50_000, STATE);
+  }
+
+  @Test
+  void aWriteThatFailsLeavesNoFileOpenAndTheRestComesLater() throws IOException {
+    CountingDisk counted = new CountingDisk(disk);
+    SnapshotFiles intake = Snapshots.on(counted);
+    long at = sendFrom(intake, 0, 1);
+    disk.limitTo(disk.used());
+
+    assertThatThrownBy(() -> intake.store(chunk(at), FREE)).hasMessageContaining("cannot be kept");
+    assertThat(counted.open()).isZero();
+    disk.limitTo(Long.MAX_VALUE);
+    assertThat(sendFrom(intake, at, 100)).isEqualTo(sent.bytes());
+  }
+}

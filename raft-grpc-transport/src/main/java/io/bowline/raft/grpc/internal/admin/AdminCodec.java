@@ -1,0 +1,144 @@
+package io.bowline.raft.grpc.internal.admin;
+
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.CatchUpView;
+import io.bowline.raft.grpc.proto.SettingsView;
+import io.bowline.raft.grpc.proto.WishStep;
+import io.bowline.raft.model.BackupOutcome;
+import io.bowline.raft.model.CatchUp;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.model.TransferOutcome;
+import java.util.stream.Collectors;
+
+/** An operator's wishes from {@code admin.proto}, and their outcomes into it. */
+final class AdminCodec {
+  private AdminCodec() {}
+
+  /** Throws IllegalArgumentException where it is none. */
+  static MemberChange of(WishStep step) {
+    return switch (step.getKind()) {
+      case ADD -> new MemberChange.AddVoter(id(step), step.getAddress());
+      case ADD_LEARNER -> new MemberChange.AddLearner(id(step), step.getAddress());
+      case PROMOTE -> new MemberChange.Promote(id(step));
+      case DEMOTE -> new MemberChange.Demote(id(step));
+      case REMOVE -> new MemberChange.Remove(id(step));
+      case REMOVE_LEARNER -> new MemberChange.RemoveLearner(id(step));
+      case REPLACE ->
+          new MemberChange.Replace(NodeId.of(step.getOld()), id(step), step.getAddress());
+      case MOVE -> new MemberChange.Move(id(step), step.getAddress());
+      case DESCRIBE ->
+          new MemberChange.Describe(id(step), step.getPriority(), step.getAttributesList());
+      case SET -> new MemberChange.Settings(of(step.getSettings()));
+      case RAISE_FEATURE_LEVEL -> new MemberChange.RaiseFeatureLevel(step.getLevel());
+      case RAISE_APPLICATION_LEVEL -> new MemberChange.RaiseApplicationLevel(step.getLevel());
+      case KIND_UNSPECIFIED, UNRECOGNIZED ->
+          throw new IllegalArgumentException(
+              "this node knows no step of kind "
+                  + step.getKindValue()
+                  + ": ask with a program of its version");
+    };
+  }
+
+  private static NodeId id(WishStep step) {
+    return NodeId.of(step.getId());
+  }
+
+  static GroupSettings of(SettingsView view) {
+    return new GroupSettings(
+        view.getSessionLifetimeNanos(),
+        view.getMaxSessions(),
+        view.getMaxRepliesPerSession(),
+        view.getMaxReplyBytes(),
+        view.getLeaseBoundNanos(),
+        view.getFeatureLevel(),
+        view.getApplicationLevel());
+  }
+
+  static AdminOutcome.Builder told(MembershipOutcome outcome) {
+    if (outcome instanceof MembershipOutcome.Done done) {
+      return done("index " + done.index() + ": " + members(done.membership()))
+          .setIndex(done.index());
+    } else if (outcome instanceof MembershipOutcome.Conflict other) {
+      return refused(
+              "CONFLICT",
+              "the membership in force is that of index "
+                  + other.index()
+                  + ", "
+                  + members(other.membership())
+                  + ": look at it, and ask again with that index")
+          .setIndex(other.index());
+    } else if (outcome instanceof MembershipOutcome.Refused refused) {
+      return refused(refused.reason(), refused.message())
+          .setLeader(StatusCodec.text(refused.leader()));
+    }
+    MembershipOutcome.Unknown unknown = (MembershipOutcome.Unknown) outcome;
+    return unknown(unknown.reason()).setIndex(unknown.readIndex());
+  }
+
+  private static String members(Membership membership) {
+    return membership.members().stream()
+        .map(member -> member.id() + " " + member.role())
+        .collect(Collectors.joining(", "));
+  }
+
+  static AdminOutcome.Builder told(TransferOutcome outcome) {
+    if (outcome instanceof TransferOutcome.Done done) {
+      return done(done.leader() + " leads in term " + done.term()).setLeader(done.leader().value());
+    } else if (outcome instanceof TransferOutcome.Refused refused) {
+      return refused(refused.reason(), refused.message())
+          .setLeader(StatusCodec.text(refused.leader()));
+    }
+    return unknown(((TransferOutcome.Unknown) outcome).reason());
+  }
+
+  static AdminOutcome.Builder told(SnapshotOutcome outcome) {
+    if (outcome instanceof SnapshotOutcome.NotTaken none) {
+      return refused(none.reason(), none.detail());
+    }
+    SnapshotOutcome.Taken taken = (SnapshotOutcome.Taken) outcome;
+    return sized("snapshot", taken.index(), taken.bytes());
+  }
+
+  static AdminOutcome.Builder told(BackupOutcome outcome) {
+    if (outcome instanceof BackupOutcome.NotWritten none) {
+      return refused(none.reason(), none.detail());
+    }
+    BackupOutcome.Written written = (BackupOutcome.Written) outcome;
+    return sized("backup", written.index(), written.bytes());
+  }
+
+  private static AdminOutcome.Builder sized(String what, long index, long bytes) {
+    return done("a " + what + " of " + bytes + " bytes, up to index " + index)
+        .setIndex(index)
+        .setBytes(bytes);
+  }
+
+  static AdminOutcome.Builder done(String message) {
+    return AdminOutcome.newBuilder().setKind(AdminOutcome.Kind.DONE).setMessage(message);
+  }
+
+  static AdminOutcome.Builder refused(Object reason, String message) {
+    return AdminOutcome.newBuilder()
+        .setKind(AdminOutcome.Kind.REFUSED)
+        .setReason(reason.toString())
+        .setMessage(message);
+  }
+
+  private static AdminOutcome.Builder unknown(String message) {
+    return AdminOutcome.newBuilder().setKind(AdminOutcome.Kind.UNKNOWN).setMessage(message);
+  }
+
+  static CatchUpView told(CatchUp now) {
+    return CatchUpView.newBuilder()
+        .setId(now.id().value())
+        .setBytes(now.bytes())
+        .setLagEntries(now.lagEntries())
+        .setBytesPerSecond(now.bytesPerSecond())
+        .build();
+  }
+}

@@ -1,0 +1,149 @@
+package io.bowline.raft.grpc.internal.admin;
+
+import com.google.protobuf.ByteString;
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
+import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
+import io.bowline.raft.grpc.internal.wire.OutgoingProtobuf;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.AdminReply;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The replies to one request of an operator, bounded in bytes. Safe from any thread. */
+final class AdminReplyStream extends ServerCall.Listener<byte[]>
+    implements StreamSendBuffer.Exit<AdminReply> {
+  private static final int MOST_BYTES = 1 << 20;
+
+  private final ServerCall<byte[], OutgoingMessage> call;
+  private final BiConsumer<AdminReplyStream, byte[]> service;
+  private final StreamSendBuffer<AdminReply> outbox =
+      new StreamSendBuffer<>(MOST_BYTES, 0, AdminReply::getSerializedSize, this);
+  private final CompletableFuture<@Nullable Void> over = new CompletableFuture<>();
+
+  /** One permit each time that there is room again, or none is needed any more. */
+  private final Semaphore room = new Semaphore(0);
+
+  /** What comes behind the request. */
+  final UploadInputStream upload;
+
+  private boolean wasAsked;
+
+  AdminReplyStream(
+      ServerCall<byte[], OutgoingMessage> call, BiConsumer<AdminReplyStream, byte[]> service) {
+    this.call = call;
+    this.service = service;
+    this.upload = new UploadInputStream(() -> call.request(1));
+    atEnd(room::release);
+    atEnd(() -> upload.end(false));
+  }
+
+  /** When the stream has ended, however. */
+  void atEnd(Runnable task) {
+    CompletableFuture<?> unused = over.thenRun(task);
+  }
+
+  /** False if it is dropped: too much waits, or the stream is over. */
+  boolean offer(AdminReply.Builder reply) {
+    return outbox.offer(reply.build());
+  }
+
+  /** The last reply. */
+  void finish(AdminReply.Builder reply) {
+    outbox.add(List.of(reply.build()));
+    outbox.finish(() -> call.close(Status.OK, new Metadata()));
+    over.complete(null);
+  }
+
+  void finish(AdminOutcome.Builder outcome) {
+    finish(AdminReply.newBuilder().setOutcome(outcome));
+  }
+
+  /** Without one. */
+  void end(Status status, String reason) {
+    outbox.abandon(() -> call.close(status.withDescription(reason), new Metadata()));
+    over.complete(null);
+  }
+
+  /** For a backup: it waits while the operator does not read. */
+  OutputStream sink() {
+    return new OutputStream() {
+      @Override
+      public void write(int one) throws IOException {
+        write(new byte[] {(byte) one});
+      }
+
+      @Override
+      public void write(byte[] bytes, int offset, int length) throws IOException {
+        AdminReply.Builder part =
+            AdminReply.newBuilder().setPart(ByteString.copyFrom(bytes, offset, length));
+        while (!offer(part)) {
+          if (over.isDone()) {
+            throw new IOException("the operator's stream has ended");
+          }
+          room.acquireUninterruptibly();
+        }
+      }
+    };
+  }
+
+  @Override
+  public void room() {
+    room.release();
+  }
+
+  @Override
+  public boolean isReady() {
+    return call.isReady();
+  }
+
+  @Override
+  public void transmit(List<AdminReply> replies) {
+    replies.forEach(reply -> call.sendMessage(new OutgoingProtobuf(reply)));
+  }
+
+  @Override
+  public void failed(Throwable why) {
+    over.complete(null);
+    call.close(Status.INTERNAL.withDescription(InputBounds.text(why)), new Metadata());
+  }
+
+  @Override
+  public void onMessage(byte[] request) {
+    if (wasAsked) {
+      upload.came(request);
+    } else {
+      wasAsked = true;
+      service.accept(this, request);
+    }
+  }
+
+  @Override
+  public void onHalfClose() {
+    upload.end(true);
+  }
+
+  @Override
+  public void onReady() {
+    outbox.drain();
+  }
+
+  @Override
+  public void onCancel() {
+    outbox.close();
+    over.complete(null);
+  }
+
+  @Override
+  public void onComplete() {
+    onCancel();
+  }
+}

@@ -1,0 +1,279 @@
+package io.bowline.raft.grpc.internal.admin;
+
+import io.bowline.raft.RaftAdmin;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.grpc.Caller;
+import io.bowline.raft.grpc.internal.limit.AcceptedStream;
+import io.bowline.raft.grpc.internal.limit.StreamAdmission;
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.SystemScheduler;
+import io.bowline.raft.grpc.internal.peer.TransportContext;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.wire.RpcMethods;
+import io.bowline.raft.grpc.proto.AdminEvent;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.AdminReply;
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.HostView;
+import io.bowline.raft.grpc.proto.Wish;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.NodeId;
+import io.grpc.Metadata;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Operators: each stream is one request to the {@link RaftAdmin} of a group. They are begun on a
+ * thread of their own, for to ask a disk for its room may take time.
+ */
+public final class AdminService {
+  private static final GuardedLogger LOG = GuardedLogger.of(AdminService.class);
+  private static final int MOST_REQUEST_BYTES = 60 << 10;
+
+  private static final String VERSION = version();
+
+  private final SystemScheduler thread = new SystemScheduler("bowline-grpc-admin");
+  public final RestoreRunner restores = new RestoreRunner();
+  private volatile @Nullable RaftHost host;
+
+  public void serve(RaftHost served) {
+    host = served;
+  }
+
+  public void close() {
+    thread.close();
+  }
+
+  public ServerServiceDefinition define(TransportContext context, StreamAdmission admission) {
+    return ServerServiceDefinition.builder(RpcMethods.ADMIN)
+        .addMethod(
+            RpcMethods.served(RpcMethods.ADMIN, RpcMethods.ASK),
+            admission.guard(
+                AccessControl.Door.ADMIN,
+                (call, headers, inbound) -> {
+                  AdminReplyStream stream =
+                      new AdminReplyStream(call, (of, bytes) -> came(context, inbound, of, bytes));
+                  inbound.endsBy(reason -> stream.end(Status.FAILED_PRECONDITION, reason));
+                  call.sendHeaders(new Metadata());
+                  call.request(1);
+                  return stream;
+                }))
+        .build();
+  }
+
+  private void came(
+      TransportContext context, AcceptedStream inbound, AdminReplyStream stream, byte[] bytes) {
+    try {
+      InputBounds.atMost("bytes of a request", bytes.length, MOST_REQUEST_BYTES);
+      AdminRequest request = AdminRequest.parseFrom(bytes);
+      RaftHost served = host;
+      if (!inbound.greeted()) {
+        return;
+      }
+      if (served == null) {
+        stream.end(
+            Status.UNIMPLEMENTED,
+            context.local.node()
+                + " serves no operators: its program must call GrpcTransport.serveAdmin");
+      } else {
+        thread.after(0, new Asked(context, served, inbound.caller, request, stream)::begin);
+      }
+    } catch (IOException e) {
+      stream.end(Status.INVALID_ARGUMENT, InputBounds.text(e));
+    }
+  }
+
+  /** One request. */
+  private final class Asked {
+    private final TransportContext context;
+    private final RaftHost served;
+    private final Caller caller;
+    private final AdminRequest request;
+    private final AdminReplyStream stream;
+
+    Asked(
+        TransportContext context,
+        RaftHost served,
+        Caller caller,
+        AdminRequest request,
+        AdminReplyStream stream) {
+      this.context = context;
+      this.served = served;
+      this.caller = caller;
+      this.request = request;
+      this.stream = stream;
+    }
+
+    void begin() {
+      try {
+        boolean onlyLooks = request.hasStatus() || request.hasEvents();
+        GroupId named =
+            onlyLooks && request.getGroup().isEmpty() ? null : GroupId.of(request.getGroup());
+        String forbidden = forbidden(named);
+        Map<GroupId, RaftNode<?, ?>> groups = served.groups();
+        groups
+            .keySet()
+            .removeIf(group -> named == null ? forbidden(group) != null : !group.equals(named));
+        if (forbidden != null) {
+          context.warnings.warnInSum("refused an operator", forbidden);
+          stream.finish(AdminCodec.refused("NOT_ALLOWED", forbidden));
+        } else if (request.hasStatus()) {
+          status(groups);
+        } else if (request.hasRestore()) {
+          note(named);
+          restores.begin(context.local.cluster(), served, request, stream);
+        } else if (named != null && groups.isEmpty()) {
+          stream.finish(
+              AdminCodec.refused(
+                  "NOT_SERVED",
+                  served.node()
+                      + " serves no group '"
+                      + named
+                      + "': status lists those that it does"));
+        } else if (request.hasEvents()) {
+          groups.forEach(this::follow);
+        } else {
+          note(named);
+          act(groups.values().iterator().next().admin());
+        }
+      } catch (IllegalArgumentException e) {
+        stream.finish(AdminCodec.refused("INVALID", InputBounds.text(e)));
+      } catch (RuntimeException e) {
+        stream.end(Status.INTERNAL, InputBounds.text(e));
+      }
+    }
+
+    private void note(@Nullable GroupId group) {
+      String words = InputBounds.text(request.toString().strip().replaceAll("\\s+", " "));
+      LOG.about(served.node(), group)
+          .info("an operator asks: " + words, "by", context.gate.isPlaintext() ? null : caller);
+    }
+
+    /** A node's certificate serves the hook that runs beside that node before it is stopped. */
+    private @Nullable String forbidden(@Nullable GroupId group) {
+      if (caller.role() == Caller.Role.NODE
+          && !(caller.name().equals(served.node().value())
+              && (request.hasStatus() || request.hasTransfer()))) {
+        return caller
+            + " may only ask its own node for its status and to hand over: use a certificate for bowline://CLUSTER/admin/NAME";
+      }
+      return group == null ? null : context.gate.forbids(caller, group);
+    }
+
+    private void act(RaftAdmin plain) {
+      RaftAdmin admin =
+          request.getWithinMillis() == 0
+              ? plain
+              : plain.within(Duration.ofMillis(request.getWithinMillis()));
+      CompletableFuture<AdminOutcome.Builder> outcome =
+          switch (request.getBodyCase()) {
+            case CHANGE -> change(admin, request.getChange()).thenApply(AdminCodec::told);
+            case TRANSFER ->
+                (request.getTransfer().isEmpty()
+                        ? admin.transfer()
+                        : admin.transfer(NodeId.of(request.getTransfer())))
+                    .thenApply(AdminCodec::told);
+            case SNAPSHOT -> admin.snapshot().thenApply(AdminCodec::told);
+            case BACKUP -> admin.backup(stream.sink()).thenApply(AdminCodec::told);
+            case CANCEL -> {
+              admin.cancel();
+              yield CompletableFuture.completedFuture(
+                  AdminCodec.done(
+                      "the change that waits at " + served.node() + ", if any, is cancelled"));
+            }
+            default ->
+                throw new IllegalArgumentException(
+                    "this node does not know the request: ask with a program of its version");
+          };
+      CompletableFuture<?> unused = outcome.thenAccept(stream::finish);
+    }
+
+    private CompletableFuture<MembershipOutcome> change(RaftAdmin plain, Wish wish) {
+      RaftAdmin admin =
+          plain.onProgress(
+              now -> stream.offer(AdminReply.newBuilder().setProgress(AdminCodec.told(now))));
+      admin = wish.hasAt() ? admin.at(wish.getAt()) : admin;
+      admin = wish.getForce() ? admin.forced() : admin;
+      admin = wish.getWithinBytes() == 0 ? admin : admin.withinBytes(wish.getWithinBytes());
+      return admin.change(wish.getStepsList().stream().map(AdminCodec::of).toList());
+    }
+
+    private void follow(GroupId group, RaftNode<?, ?> node) {
+      stream.atEnd(
+          node.admin()
+              .events(
+                  event -> {
+                    AdminEvent.Builder told =
+                        AdminEvent.newBuilder()
+                            .setMillis(System.currentTimeMillis())
+                            .setNode(served.node().value())
+                            .setGroup(group.value())
+                            .setKind(event.kind().name())
+                            .setText(event.text());
+                    if (!stream.offer(AdminReply.newBuilder().setEvent(told))) {
+                      stream.end(Status.ABORTED, "its events are not read: ask again");
+                    }
+                  }));
+    }
+
+    private void status(Map<GroupId, RaftNode<?, ?>> groups) {
+      List<CompletableFuture<GroupView>> views = new ArrayList<>();
+      groups.forEach(
+          (group, node) -> {
+            long usable = node.admin().usableBytes();
+            views.add(node.status().thenApply(status -> StatusCodec.of(group, status, usable)));
+          });
+      CompletableFuture<?> unused =
+          CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
+              .thenRun(
+                  () -> {
+                    HostView.Builder view = hostView();
+                    views.forEach(one -> view.addGroups(one.join()));
+                    stream.finish(AdminReply.newBuilder().setStatus(view));
+                  });
+    }
+
+    private HostView.Builder hostView() {
+      HostView.Builder view =
+          HostView.newBuilder()
+              .setCluster(context.local.cluster().value())
+              .setNode(served.node().value())
+              .setAddress(served.address())
+              .setVersion(VERSION)
+              .setFeatureLevel(context.local.featureLevel())
+              .setClockMillis(System.currentTimeMillis())
+              .addAllTlsProblems(context.gate.tlsProblems())
+              .setConnections(context.admission.clients.connections())
+              .setStreams(context.admission.clients.streams());
+      return context.gate.isPlaintext() ? view : view.setCertificateDays(context.gate.daysLeft());
+    }
+  }
+
+  /** Maven leaves it in the jar, and in each one that is merged of it. */
+  private static String version() {
+    Properties built = new Properties();
+    try (InputStream in =
+        AdminService.class.getResourceAsStream(
+            "/META-INF/maven/io.bowline/raft-grpc-transport/pom.properties")) {
+      if (in != null) {
+        built.load(in);
+      }
+    } catch (IOException unknown) {
+      return "";
+    }
+    return built.getProperty("version", "");
+  }
+}

@@ -1,0 +1,64 @@
+package io.bowline.raft.grpc.internal.admin;
+
+import com.google.protobuf.ByteString;
+import io.bowline.raft.grpc.proto.AdminReply;
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
+
+/** Sends a backup behind its request, as fast as the node reads it. */
+public final class BackupSender extends ClientCall.Listener<AdminReply> {
+  private static final int PART_BYTES = 256 << 10;
+
+  private final Semaphore news = new Semaphore(0);
+  private final CompletableFuture<AdminReply> outcome = new CompletableFuture<>();
+
+  /**
+   * Blocks until the node has answered, which a refusal does early; throws a StatusRuntimeException
+   * if it does not.
+   */
+  public AdminReply send(
+      ClientCall<AdminRequest, AdminReply> call, AdminRequest request, InputStream backup)
+      throws IOException {
+    call.start(this, new Metadata());
+    call.request(1);
+    call.sendMessage(request);
+    for (byte[] part = backup.readNBytes(PART_BYTES);
+        part.length > 0 && !outcome.isDone();
+        part = backup.readNBytes(PART_BYTES)) {
+      while (!call.isReady() && !outcome.isDone()) {
+        news.acquireUninterruptibly();
+      }
+      call.sendMessage(AdminRequest.newBuilder().setPart(ByteString.copyFrom(part)).build());
+    }
+    call.halfClose();
+    try {
+      return outcome.join();
+    } catch (CompletionException e) {
+      throw Status.fromThrowable(e).asRuntimeException();
+    }
+  }
+
+  @Override
+  public void onReady() {
+    news.release();
+  }
+
+  @Override
+  public void onMessage(AdminReply reply) {
+    outcome.complete(reply);
+    news.release();
+  }
+
+  @Override
+  public void onClose(Status status, Metadata trailers) {
+    outcome.completeExceptionally(status.asRuntimeException());
+    news.release();
+  }
+}

@@ -1,0 +1,81 @@
+package io.bowline.raft.grpc.internal.admin;
+
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.grpc.Restorer;
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
+import java.io.InputStream;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the restores that operators ask of a host, one at a time, on a thread that each may keep.
+ */
+public final class RestoreRunner {
+  private final AtomicBoolean running = new AtomicBoolean();
+  public volatile @Nullable Restorer restorer;
+
+  void begin(ClusterId cluster, RaftHost host, AdminRequest request, AdminReplyStream stream) {
+    Restorer program = restorer;
+    GroupId group = GroupId.of(request.getGroup());
+    if (program == null) {
+      stream.finish(
+          AdminCodec.refused(
+              "NOT_SUPPORTED",
+              "the program of "
+                  + host.node()
+                  + " has given serveAdmin no Restorer: run tools restore on its machine"));
+    } else if (!cluster.value().equals(request.getRestore().getCluster())) {
+      stream.finish(
+          AdminCodec.refused(
+              "INVALID",
+              host.node()
+                  + " is of cluster '"
+                  + cluster
+                  + "': name that one, or ask another node"));
+    } else if (host.groups().containsKey(group)) {
+      stream.finish(
+          AdminCodec.refused(
+              "NOT_RESTORED",
+              host.node()
+                  + " serves group '"
+                  + group
+                  + "' already: restore on a node that does not"));
+    } else if (running.getAndSet(true)) {
+      stream.finish(
+          AdminCodec.refused("RUNNING", "another restore is under way: wait for its end"));
+    } else {
+      Thread thread =
+          new Thread(
+              () ->
+                  stream.finish(
+                      run(
+                          program,
+                          group,
+                          AdminCodec.of(request.getRestore().getSettings()),
+                          stream.upload)),
+              "bowline-restore");
+      thread.setDaemon(true);
+      thread.start();
+    }
+  }
+
+  private AdminOutcome.Builder run(
+      Restorer program, GroupId group, GroupSettings settings, InputStream backup) {
+    try {
+      program.restore(group, settings, backup);
+      return AdminCodec.done(
+          "group '"
+              + group
+              + "' is founded anew on this node alone: start the others with join, and add them");
+    } catch (Exception | Error e) {
+      return AdminCodec.refused("NOT_RESTORED", InputBounds.text(e));
+    } finally {
+      running.set(false);
+    }
+  }
+}

@@ -1,0 +1,145 @@
+package io.bowline.raft.grpc.internal.admin;
+
+import io.bowline.raft.MemberStatus;
+import io.bowline.raft.NodeStatus;
+import io.bowline.raft.RaftConfig;
+import io.bowline.raft.ServiceStatus;
+import io.bowline.raft.SnapshotStatus;
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.MemberView;
+import io.bowline.raft.grpc.proto.RefusedView;
+import io.bowline.raft.grpc.proto.ReplicationView;
+import io.bowline.raft.grpc.proto.SettingsView;
+import io.bowline.raft.grpc.proto.SnapshotWorkView;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.SnapshotWork;
+import java.lang.reflect.RecordComponent;
+import org.jspecify.annotations.Nullable;
+
+/** A node's status as {@code admin.proto} has it. */
+final class StatusCodec {
+  private StatusCodec() {}
+
+  static GroupView of(GroupId group, NodeStatus status, long usableBytes) {
+    GroupView.Builder view =
+        GroupView.newBuilder()
+            .setGroup(group.value())
+            .setRole(status.role().name())
+            .setTerm(status.term())
+            .setLeader(text(status.leader()))
+            .setLastIndex(status.lastIndex())
+            .setCommitIndex(status.commitIndex())
+            .setApplied(status.lastApplied())
+            .setTrouble(trouble(status))
+            .setIncarnation(text(status.incarnation()))
+            .setMembershipIndex(status.membershipIndex())
+            .setSettings(of(status.membership().settings()));
+    if (status.founding().state() == Founding.State.COMPLETE) {
+      view.setFounding(text(status.founding().founding()));
+    }
+    if (usableBytes != Long.MAX_VALUE) {
+      view.setUsableBytes(usableBytes);
+    }
+    status.mayFail().ifPresent(view::setMayFail);
+    if (status.members().isEmpty()) {
+      status.membership().members().forEach(member -> view.addMembers(of(member)));
+    }
+    status.members().forEach(seen -> view.addMembers(of(seen.member()).setReplication(of(seen))));
+    add(view, status.snapshots());
+    add(view, status.service());
+    return view.build();
+  }
+
+  private static String trouble(NodeStatus status) {
+    if (status.haltedBecause() != null) {
+      return "it has halted: " + status.haltedBecause();
+    }
+    return status.founding().state() == Founding.State.COMPLETE
+        ? status.service().trouble().orElse("")
+        : status.founding().text();
+  }
+
+  private static void add(GroupView.Builder view, SnapshotStatus snapshots) {
+    view.setLogBytes(snapshots.logBytes());
+    SnapshotStatus.Newest newest = snapshots.newest();
+    if (newest != null) {
+      view.setSnapshotIndex(newest.index()).setSnapshotBytes(newest.bytes());
+    }
+    snapshots.underWay().forEach(work -> view.addSnapshotWork(of(work)));
+  }
+
+  private static void add(GroupView.Builder view, ServiceStatus service) {
+    view.setSessions(service.sessions())
+        .setTimedCommits(service.timedCommits())
+        .setCommitNanos(service.commitTime().toNanos())
+        .setApplicationLevel(service.applicationLevel());
+    for (ServiceStatus.Refused sum : service.refused()) {
+      view.addRefused(
+          RefusedView.newBuilder()
+              .setReason(sum.reason())
+              .setCount(sum.count())
+              .setLast(InputBounds.text(sum.last().toString())));
+    }
+    for (RecordComponent setting : RaftConfig.class.getRecordComponents()) {
+      try {
+        view.putConfig(
+            setting.getName(), String.valueOf(setting.getAccessor().invoke(service.config())));
+      } catch (ReflectiveOperationException e) {
+        throw new LinkageError("RaftConfig is a public record", e);
+      }
+    }
+  }
+
+  private static MemberView.Builder of(Member member) {
+    return MemberView.newBuilder()
+        .setId(member.id().value())
+        .setAddress(member.address())
+        .setRole(member.role().name())
+        .setIncarnation(text(member.incarnation()))
+        .setPriority(member.priority())
+        .addAllAttributes(member.attributes());
+  }
+
+  private static ReplicationView of(MemberStatus seen) {
+    ReplicationView.Builder view =
+        ReplicationView.newBuilder()
+            .setState(seen.replication().name())
+            .setAlive(seen.alive())
+            .setMatchIndex(seen.matchIndex())
+            .setApplied(seen.applied())
+            .setLagEntries(seen.lagEntries())
+            .setLagBytes(seen.lagBytes())
+            .setTrouble(seen.trouble().orElse(""));
+    seen.transfer().ifPresent(work -> view.setTransfer(of(work)));
+    return view.build();
+  }
+
+  private static SnapshotWorkView of(SnapshotWork work) {
+    return SnapshotWorkView.newBuilder()
+        .setKind(work.kind().name())
+        .setIndex(work.index())
+        .setDoneBytes(work.doneBytes())
+        .setTotalBytes(work.totalBytes())
+        .build();
+  }
+
+  private static SettingsView of(GroupSettings settings) {
+    return SettingsView.newBuilder()
+        .setSessionLifetimeNanos(settings.sessionLifetimeNanos())
+        .setMaxSessions(settings.maxSessions())
+        .setMaxRepliesPerSession(settings.maxRepliesPerSession())
+        .setMaxReplyBytes(settings.maxReplyBytes())
+        .setLeaseBoundNanos(settings.leaseBoundNanos())
+        .setFeatureLevel(settings.featureLevel())
+        .setApplicationLevel(settings.applicationLevel())
+        .build();
+  }
+
+  static String text(@Nullable Object id) {
+    return id == null ? "" : id.toString();
+  }
+}

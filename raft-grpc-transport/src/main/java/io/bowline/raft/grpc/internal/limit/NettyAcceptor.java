@@ -1,0 +1,79 @@
+package io.bowline.raft.grpc.internal.limit;
+
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NettyEventLoops;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import java.net.InetSocketAddress;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+
+/**
+ * Sees each connection before gRPC has spent anything on it: closes it, or puts TLS and a {@link
+ * NettyFrameInspector} before gRPC. The acceptor's thread.
+ */
+@SuppressWarnings("FutureReturnValueIgnored")
+public // nobody waits for a pause
+final class NettyAcceptor extends ChannelInboundHandlerAdapter {
+  /** Even to close costs: after so many it pauses, and the kernel's queue holds the flood. */
+  private static final int REFUSALS = 16;
+
+  private static final long PAUSE_MILLIS = 4;
+  private static final long FAILED_PAUSE_MILLIS = 100;
+
+  private final AccessControl gate;
+  private final StreamAdmission admission;
+  private final NettyEventLoops loops;
+  private int refusals;
+
+  public NettyAcceptor(AccessControl gate, StreamAdmission admission, NettyEventLoops loops) {
+    this.gate = gate;
+    this.admission = admission;
+    this.loops = loops;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object accepted) {
+    Channel connection = (Channel) accepted;
+    String address =
+        connection.remoteAddress() instanceof InetSocketAddress at
+            ? AddressRateLimiter.name(at.getAddress())
+            : "nowhere";
+    try {
+      AddressRateLimiter.Token token = admission.origins.admit(address);
+      SSLEngine engine = gate.answering();
+      NettyFrameInspector guard =
+          new NettyFrameInspector(connection, gate, admission, token, engine);
+      if (engine != null) {
+        connection.pipeline().addLast(guard.pace(), new SslHandler(engine, loops.handshakes));
+      }
+      connection.pipeline().addLast(guard);
+    } catch (AccessControl.Refused | RuntimeException refused) {
+      connection.unsafe().closeForcibly(); // it has no thread yet
+      admission.warnings.warnInSum("refused a connection", address, InputBounds.text(refused));
+      if (++refusals % REFUSALS == 0) {
+        pause(context, PAUSE_MILLIS);
+      }
+      return;
+    }
+    context.fireChannelRead(connection);
+  }
+
+  /** Such as that no descriptor is left. */
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    admission.warnings.warnInSum("no connection is accepted", InputBounds.text(cause));
+    pause(context, FAILED_PAUSE_MILLIS);
+  }
+
+  private static void pause(ChannelHandlerContext context, long millis) {
+    context.channel().config().setAutoRead(false);
+    context
+        .executor()
+        .schedule(
+            () -> context.channel().config().setAutoRead(true), millis, TimeUnit.MILLISECONDS);
+  }
+}

@@ -1,0 +1,272 @@
+package io.bowline.raft.grpc.internal.limit;
+
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.tls.Certificates;
+import io.bowline.raft.threads.DeferredWakeups;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.ServerTransportFilter;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import java.nio.ByteBuffer;
+import java.security.cert.X509Certificate;
+import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Between TLS and gRPC on a connection that was accepted: tells its {@link AcceptedConnection} the
+ * header of each frame before gRPC sees the frame. It copies nothing. Bytes go on in pieces only
+ * around the frames that open a stream, so that the visit knows the number of the stream that gRPC
+ * then starts, which gRPC does not tell.
+ *
+ * <p>To open a stream is the dearest thing that a few bytes can ask for. Once a connection has kept
+ * its thread with that for a millisecond, it rests twice as long, and others are served.
+ */
+@SuppressWarnings("FutureReturnValueIgnored")
+public // a close ends in channelInactive
+final class NettyFrameInspector extends ChannelDuplexHandler implements AcceptedConnection.Wire {
+  private static final int PREFACE_BYTES = 24;
+  private static final int HEADER_BYTES = 9;
+  private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long LONGEST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** The one whose bytes gRPC reads on this thread, as long as gRPC has not called it ready. */
+  private static final ThreadLocal<@Nullable NettyFrameInspector> UNREADY = new ThreadLocal<>();
+
+  private final Channel channel;
+  private final AccessControl gate;
+  private final AcceptedConnection visit;
+  private final @Nullable SSLEngine engine;
+  private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+  private int skipped = PREFACE_BYTES;
+  private boolean opensStream;
+  private boolean isReady;
+  private boolean paused;
+  private boolean rests;
+
+  /** Read, and not looked at while it rests. */
+  private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(0);
+
+  /** When this turn of reading has met its first new stream. */
+  private @Nullable Long openingSince;
+
+  NettyFrameInspector(
+      Channel channel,
+      AccessControl gate,
+      StreamAdmission admission,
+      AddressRateLimiter.Token token,
+      @Nullable SSLEngine engine) {
+    this.channel = channel;
+    this.gate = gate;
+    this.engine = engine;
+    this.visit = new AcceptedConnection(admission, token, this);
+  }
+
+  /** Gives each call its visit, and its session of TLS. */
+  public static ServerTransportFilter attributes() {
+    return new ServerTransportFilter() {
+      @Override
+      public Attributes transportReady(Attributes others) {
+        return Objects.requireNonNull(UNREADY.get()).ready(others);
+      }
+    };
+  }
+
+  private Attributes ready(Attributes others) {
+    isReady = true;
+    Attributes.Builder all = others.toBuilder().set(AcceptedConnection.KEY, visit);
+    if (engine != null) {
+      all.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, engine.getSession());
+      X509Certificate certificate = Certificates.of(engine.getSession());
+      if (certificate != null) {
+        visit.trustedUntil(certificate.getNotAfter().toInstant());
+      }
+    }
+    return all.build();
+  }
+
+  @Override
+  public void channelActive(ChannelHandlerContext context) {
+    visit.begin();
+    context.fireChannelActive();
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    visit.gone();
+    held.forEach(ByteBuf::release);
+    held.clear();
+    context.fireChannelInactive();
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    if (rests) {
+      held.add((ByteBuf) message);
+    } else {
+      DeferredWakeups.run(() -> scan(context, (ByteBuf) message));
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    openingSince = null;
+    context.fireChannelReadComplete();
+  }
+
+  private void scan(ChannelHandlerContext context, ByteBuf in) {
+    int at = in.readerIndex();
+    while (at < in.writerIndex() && !visit.isClosed()) {
+      if (skipped > 0) {
+        int bytes = Math.min(skipped, in.writerIndex() - at);
+        skipped -= bytes;
+        at += bytes;
+      } else if (header.position() == 0
+          && openingSince != null
+          && System.nanoTime() - openingSince > SLICE_NANOS) {
+        rest(context, in, at, System.nanoTime() - openingSince);
+        return;
+      } else if (!header.put(in.getByte(at++)).hasRemaining()) {
+        frame(context, in, at - 1);
+      }
+    }
+    if (visit.isClosed()) {
+      in.release();
+    } else {
+      handOn(context, in);
+      visit.read();
+    }
+  }
+
+  /** Before the frame that begins at that place. */
+  private void rest(ChannelHandlerContext context, ByteBuf in, int at, long tookNanos) {
+    ByteBuf before = in.readRetainedSlice(at - in.readerIndex());
+    held.addFirst(in);
+    rests = true;
+    reads(!paused);
+    schedule(Math.min(2 * tookNanos, LONGEST_REST_NANOS), () -> goOn(context));
+    handOn(context, before);
+  }
+
+  /** What stands before TLS. */
+  NettyDecryptThrottle pace() {
+    return new NettyDecryptThrottle(visit::hoards, this::rest, System::nanoTime);
+  }
+
+  private void rest(long nanos) {
+    ChannelHandlerContext context = channel.pipeline().context(this);
+    if (!rests && context != null) {
+      rests = true;
+      reads(!paused);
+      schedule(nanos, () -> goOn(context));
+    }
+  }
+
+  private void goOn(ChannelHandlerContext context) {
+    rests = false;
+    openingSince = null;
+    while (!rests && !held.isEmpty()) {
+      scan(context, held.remove());
+    }
+    channelReadComplete(context);
+    reads(!paused);
+  }
+
+  /** Its header ends with the byte at that place. */
+  private void frame(ChannelHandlerContext context, ByteBuf in, int lastOfHeader) {
+    int type = header.get(3);
+    if (opensStream || type == FrameRateLimiter.HEADERS) {
+      handOn(context, in.readRetainedSlice(lastOfHeader - in.readerIndex()));
+    }
+    opensStream = type == FrameRateLimiter.HEADERS || type == FrameRateLimiter.CONTINUATION;
+    if (opensStream && openingSince == null) {
+      openingSince = System.nanoTime();
+    }
+    skipped = header.getInt(0) >>> 8;
+    visit.frame(type, header.getInt(5) & Integer.MAX_VALUE, skipped);
+    header.clear();
+  }
+
+  private void handOn(ChannelHandlerContext context, ByteBuf bytes) {
+    if (isReady) {
+      context.fireChannelRead(bytes);
+      return;
+    }
+    UNREADY.set(this);
+    try {
+      context.fireChannelRead(bytes);
+    } finally {
+      UNREADY.remove();
+    }
+  }
+
+  /** gRPC asks for more after each read, whatever the channel is set to. */
+  @Override
+  public void read(ChannelHandlerContext context) {
+    if (!paused && !rests) {
+      context.read();
+    }
+  }
+
+  @Override
+  public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+    visit.frames.flows();
+    context.write(message, promise);
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof SslHandshakeCompletionEvent end
+        && end.cause() != null
+        && !visit.isClosed()) {
+      visit.admission.warnings.warnInSum(
+          "a connection ended in its handshake of TLS",
+          visit.origin().name,
+          gate.failedHandshake(end.cause()));
+    }
+    context.fireUserEventTriggered(event);
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    try {
+      channel.eventLoop().execute(task);
+    } catch (RejectedExecutionException closed) {
+      // The transport is closed, and the connection with it.
+    }
+  }
+
+  @Override
+  public Runnable schedule(long nanos, Runnable task) {
+    try {
+      Future<?> scheduled = channel.eventLoop().schedule(task, nanos, TimeUnit.NANOSECONDS);
+      return () -> scheduled.cancel(false);
+    } catch (RejectedExecutionException closed) {
+      return () -> {};
+    }
+  }
+
+  @Override
+  public void reads(boolean on) {
+    paused = !on;
+    channel.config().setAutoRead(on && !rests);
+  }
+
+  /** Past gRPC, which would wait for its streams, and past TLS, which would for its last word. */
+  @Override
+  public void close() {
+    ChannelHandlerContext first = channel.pipeline().firstContext();
+    if (first != null) {
+      first.close();
+    }
+  }
+}

@@ -1,0 +1,177 @@
+package io.bowline.raft.grpc.internal.limit;
+
+import com.google.protobuf.MessageLite;
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.bowline.raft.grpc.Caller;
+import io.bowline.raft.grpc.TransportBudget;
+import io.bowline.raft.grpc.internal.net.Scheduler;
+import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import java.lang.management.ManagementFactory;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Admits incoming streams to a host's services. A stream is admitted if its caller is authenticated
+ * and its resource pool has capacity.
+ *
+ * <p>Each listening transport has one instance, which owns the pools and the per-address limits
+ * that all accepted connections share. Thread-safe.
+ */
+public final class StreamAdmission {
+  /** Serves a stream after it has been admitted. */
+  @FunctionalInterface
+  public interface Service<A, B> {
+    ServerCall.Listener<A> serve(ServerCall<A, B> call, Metadata headers, AcceptedStream inbound);
+  }
+
+  /**
+   * Status codes for an oversized message, a malformed client request and a malformed peer packet.
+   */
+  private static final Set<Status.Code> MALFORMED_CODES =
+      Set.of(Status.Code.RESOURCE_EXHAUSTED, Status.Code.INVALID_ARGUMENT, Status.Code.DATA_LOSS);
+
+  final TransportBudget budget;
+  final ThrottledWarnings warnings;
+  public final AddressRateLimiter origins;
+
+  /** The pool for clients and health checks. */
+  public final ResourcePool clients;
+
+  /** The pool for peers and operators. It is separate so that clients cannot starve them. */
+  final ResourcePool reserve;
+
+  private final AccessControl gate;
+
+  public StreamAdmission(
+      TransportBudget configured, AccessControl gate, ThrottledWarnings warnings, Scheduler timer) {
+    this.budget = capConnections(configured);
+    this.gate = gate;
+    this.warnings = warnings;
+    this.origins = new AddressRateLimiter(budget, gate.isPlaintext(), timer::nanoTime);
+    this.clients = new ResourcePool(budget, timer);
+    this.reserve = new ResourcePool(budget, timer);
+  }
+
+  /**
+   * Limits each pool to a quarter of the file descriptors, so that the log can still open files.
+   */
+  private static TransportBudget capConnections(TransportBudget budget) {
+    int connections = (int) Math.max(4, Math.min(budget.connections(), maxFileDescriptors() / 4));
+    return new TransportBudget(connections, budget.streams(), budget.requests(), budget.bytes());
+  }
+
+  private static long maxFileDescriptors() {
+    try {
+      return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+              && unix.getMaxFileDescriptorCount() > 0
+          ? unix.getMaxFileDescriptorCount()
+          : Long.MAX_VALUE;
+    } catch (LinkageError withoutJdkManagement) {
+      return Long.MAX_VALUE;
+    }
+  }
+
+  /** Returns a call handler that passes only admitted streams to the service. */
+  public <A, B> ServerCallHandler<A, B> guard(AccessControl.Door door, Service<A, B> service) {
+    return (call, headers) -> {
+      AcceptedConnection visit =
+          Objects.requireNonNull(call.getAttributes().get(AcceptedConnection.KEY));
+      try {
+        Caller caller = gate.caller(door, call.getAttributes(), headers);
+        AcceptedStream inbound = visit.open(door.isOfClients() ? clients : reserve, caller);
+        return inbound == null
+            ? reject(
+                call,
+                door,
+                Status.ABORTED,
+                "the budget of streams, "
+                    + budget.streams()
+                    + " and three quarters for one address, is taken")
+            : new AccountingListener<>(service.serve(call, headers, inbound), inbound);
+      } catch (AccessControl.Refused refused) {
+        return reject(call, door, Status.UNAUTHENTICATED, String.valueOf(refused.getMessage()));
+      }
+    };
+  }
+
+  /** Ends a call before anything is read from it. */
+  <A> ServerCall.Listener<A> reject(
+      ServerCall<A, ?> call, AccessControl.Door door, Status status, String reason) {
+    AcceptedConnection visit =
+        Objects.requireNonNull(call.getAttributes().get(AcceptedConnection.KEY));
+    if (!visit.isClosed()) {
+      warnings.warnInSum("refused " + door.who, visit.origin().name, reason);
+    }
+    call.close(status.withDescription(gate.told(call.getAttributes(), reason)), new Metadata());
+    return new ServerCall.Listener<>() {};
+  }
+
+  /**
+   * Returns tracers that charge malformed streams to their connection. Unlike a listener, a tracer
+   * also sees the status when gRPC itself closes the stream.
+   */
+  public static ServerStreamTracer.Factory malformedStreamTracers() {
+    return new ServerStreamTracer.Factory() {
+      @Override
+      public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        return new MalformedStreamTracer();
+      }
+    };
+  }
+
+  private static final class MalformedStreamTracer extends ServerStreamTracer {
+    private volatile @Nullable AcceptedConnection visit;
+
+    @Override
+    public void serverCallStarted(ServerCallInfo<?, ?> call) {
+      visit = call.getAttributes().get(AcceptedConnection.KEY);
+    }
+
+    @Override
+    public void streamClosed(Status status) {
+      AcceptedConnection connection = visit;
+      if (connection != null && MALFORMED_CODES.contains(status.getCode())) {
+        connection.faulty();
+      }
+    }
+  }
+
+  private static final class AccountingListener<A>
+      extends ForwardingServerCallListener.SimpleForwardingServerCallListener<A> {
+    private final AcceptedStream inbound;
+
+    AccountingListener(ServerCall.Listener<A> service, AcceptedStream inbound) {
+      super(service);
+      this.inbound = inbound;
+    }
+
+    @Override
+    public void onMessage(A message) {
+      inbound.taken(
+          message instanceof byte[] bytes
+              ? bytes.length
+              : ((MessageLite) message).getSerializedSize());
+      super.onMessage(message);
+    }
+
+    @Override
+    public void onCancel() {
+      inbound.visit.ended(inbound);
+      super.onCancel();
+    }
+
+    @Override
+    public void onComplete() {
+      inbound.visit.ended(inbound);
+      super.onComplete();
+    }
+  }
+}

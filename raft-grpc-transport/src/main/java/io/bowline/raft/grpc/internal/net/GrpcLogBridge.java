@@ -1,0 +1,58 @@
+package io.bowline.raft.grpc.internal.net;
+
+import java.util.List;
+import java.util.logging.Filter;
+import java.util.logging.LogRecord;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * gRPC writes to java.util.logging, a stack trace for each fault of a stranger's. What it writes on
+ * the threads of a host goes to that host's log instead, in one line and bounded; other users of
+ * gRPC in this process keep their lines.
+ */
+final class GrpcLogBridge {
+  private static final String NETTY = "io.grpc.netty.shaded.io.grpc.netty.";
+  private static final ThreadLocal<@Nullable ThrottledWarnings> OF_THREAD = new ThreadLocal<>();
+
+  /** Held here, for a logger that nobody holds is collected with its filter. */
+  private static final List<java.util.logging.Logger> LOGGERS =
+      Stream.of(
+              NETTY + "NettyServerHandler",
+              NETTY + "NettyServerStream",
+              NETTY + "NettyServerTransport.connections",
+              NETTY + "NettyClientHandler",
+              NETTY + "ProtocolNegotiators",
+              NETTY + "WriteBufferingAndExceptionHandler",
+              "io.grpc.internal.ServerImpl",
+              "io.grpc.internal.ServerCallImpl",
+              "io.grpc.internal.SerializeReentrantCallsDirectExecutor",
+              "io.grpc.internal.AbstractClientStream")
+          .map(java.util.logging.Logger::getLogger)
+          .toList();
+
+  static {
+    for (java.util.logging.Logger logger : LOGGERS) {
+      Filter before = logger.getFilter();
+      logger.setFilter(line -> !isTaken(line) && (before == null || before.isLoggable(line)));
+    }
+  }
+
+  private GrpcLogBridge() {}
+
+  /** From now on the lines of this thread go there. */
+  static void divert(ThrottledWarnings warnings) {
+    OF_THREAD.set(warnings);
+  }
+
+  private static boolean isTaken(LogRecord line) {
+    ThrottledWarnings warnings = OF_THREAD.get();
+    if (warnings != null
+        && line.getLevel().intValue() >= java.util.logging.Level.WARNING.intValue()) {
+      Throwable cause = line.getThrown();
+      warnings.warnInSum(
+          "gRPC", InputBounds.text(line.getMessage() + (cause == null ? "" : ": " + cause)));
+    }
+    return warnings != null;
+  }
+}

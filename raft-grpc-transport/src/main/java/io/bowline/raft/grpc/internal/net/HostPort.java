@@ -1,0 +1,60 @@
+package io.bowline.raft.grpc.internal.net;
+
+import com.google.common.net.HostAndPort;
+import com.google.common.net.InetAddresses;
+import io.bowline.raft.model.Problems;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import org.jspecify.annotations.Nullable;
+
+/** An address as people write it: {@code host:port}, {@code 10.0.0.7:4000}, {@code [::1]:4000}. */
+public record HostPort(String host, int port) {
+  /** Reads it; throws IllegalArgumentException that names what and value. */
+  public static HostPort parse(String what, String text) {
+    try {
+      HostAndPort parsed = HostAndPort.fromString(text);
+      if (parsed.getHost().isEmpty() || !parsed.hasPort()) {
+        throw new IllegalArgumentException("host or port is missing");
+      }
+      return new HostPort(parsed.getHost(), parsed.getPort());
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          what
+              + " '"
+              + text
+              + "' is not host:port with a port from 0 to 65535, such as 10.0.0.7:4000 or"
+              + " [::1]:4000",
+          e);
+    }
+  }
+
+  /** Reads a setting; notes what is wrong with it, and returns null then or if it is not set. */
+  public static @Nullable HostPort parse(String field, @Nullable String text, Problems problems) {
+    try {
+      return text == null ? null : parse(field, text);
+    } catch (IllegalArgumentException e) {
+      problems.unless(false, "%s", e.getMessage());
+      return null;
+    }
+  }
+
+  /** Where to bind. */
+  public InetSocketAddress resolve() throws UnknownHostException {
+    return new InetSocketAddress(InetAddress.getByName(host), port);
+  }
+
+  /** Whether it stands for all addresses of this machine: nobody can dial it. */
+  public boolean isWildcard() {
+    return InetAddresses.isInetAddress(host) && InetAddresses.forString(host).isAnyLocalAddress();
+  }
+
+  public HostPort withPort(int other) {
+    return new HostPort(host, other);
+  }
+
+  @Override
+  public String toString() {
+    return HostAndPort.fromParts(host, port).toString();
+  }
+}

@@ -1,0 +1,74 @@
+package io.bowline.raft.grpc.internal.net;
+
+import io.grpc.ChannelCredentials;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
+import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The threads of a host's connections: one for each processor, which accepted and dialled ones
+ * share; one that accepts; and one for the arithmetic of handshakes, so that neither a flood of
+ * connections nor their handshakes keep a heartbeat waiting.
+ */
+@SuppressWarnings("deprecation")
+public // these groups are the ones that all supported versions of gRPC have
+final class NettyEventLoops {
+  private static final boolean EPOLL = Epoll.isAvailable();
+
+  public final EventLoopGroup acceptor;
+  public final EventLoopGroup workers;
+  public final ExecutorService handshakes;
+
+  public NettyEventLoops(ThrottledWarnings warnings) {
+    this.acceptor = group(1, threads("bowline-grpc-acceptor", warnings));
+    this.workers =
+        group(Runtime.getRuntime().availableProcessors(), threads("bowline-grpc", warnings));
+    this.handshakes =
+        Executors.newSingleThreadExecutor(threads("bowline-grpc-handshakes", warnings));
+  }
+
+  private static EventLoopGroup group(int size, ThreadFactory threads) {
+    return EPOLL ? new EpollEventLoopGroup(size, threads) : new NioEventLoopGroup(size, threads);
+  }
+
+  private static ThreadFactory threads(String name, ThrottledWarnings warnings) {
+    ThreadFactory daemons = new DefaultThreadFactory(name, true);
+    return task ->
+        daemons.newThread(
+            () -> {
+              GrpcLogBridge.divert(warnings);
+              task.run();
+            });
+  }
+
+  public ServerChannel listening() {
+    return EPOLL ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+  }
+
+  public ManagedChannelBuilder<?> dialling(String target, ChannelCredentials credentials) {
+    return NettyChannelBuilder.forTarget(target, credentials)
+        .eventLoopGroup(workers)
+        .channelType(EPOLL ? EpollSocketChannel.class : NioSocketChannel.class);
+  }
+
+  /** Does not wait; channels that were shut down just now still need the workers for a moment. */
+  @SuppressWarnings("FutureReturnValueIgnored")
+  public void close() {
+    acceptor.shutdownGracefully(0, 5, TimeUnit.SECONDS);
+    workers.shutdownGracefully(1, 5, TimeUnit.SECONDS);
+    handshakes.shutdown();
+  }
+}

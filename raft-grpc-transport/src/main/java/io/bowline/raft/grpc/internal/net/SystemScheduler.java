@@ -1,0 +1,53 @@
+package io.bowline.raft.grpc.internal.net;
+
+import io.bowline.raft.logging.GuardedLogger;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/** A scheduler that uses the system clock and one daemon thread. */
+public final class SystemScheduler implements Scheduler {
+  private static final GuardedLogger log = GuardedLogger.of(SystemScheduler.class);
+
+  private final ScheduledExecutorService executor;
+
+  public SystemScheduler(String name) {
+    this.executor =
+        Executors.newSingleThreadScheduledExecutor(
+            task -> {
+              Thread thread = new Thread(task, name);
+              thread.setDaemon(true);
+              return thread;
+            });
+  }
+
+  @Override
+  public long nanoTime() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public void after(long nanos, Runnable task) {
+    try {
+      Future<?> scheduled = executor.schedule(() -> run(task), nanos, TimeUnit.NANOSECONDS);
+      assert scheduled != null; // nobody waits for it, and run lets nothing escape
+    } catch (RejectedExecutionException closed) {
+      // Nothing is left to be done for a transport that was closed.
+    }
+  }
+
+  private static void run(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException | Error e) {
+      log.error(e, "a task of the transport failed"); // and the next ones are run
+    }
+  }
+
+  @Override
+  public void close() {
+    executor.shutdownNow();
+  }
+}

@@ -1,0 +1,141 @@
+package io.bowline.raft.grpc.internal.peer;
+
+import io.bowline.raft.grpc.internal.limit.StreamAdmission;
+import io.bowline.raft.grpc.internal.limit.TransportLimits;
+import io.bowline.raft.grpc.internal.net.NettyEventLoops;
+import io.bowline.raft.grpc.internal.net.Scheduler;
+import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.wire.ConnectionKind;
+import io.bowline.raft.grpc.internal.wire.HelloValidator;
+import io.bowline.raft.grpc.internal.wire.Packet;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.transport.LocalNode;
+import io.bowline.raft.transport.TransportHandler;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+
+/** The parts that all connections of one host share. */
+public final class TransportContext {
+  /** Finds the stream that was admitted for a directory; no other directory's is in its place. */
+  record Route(GroupId group, Peer peer, ConnectionKind kind, boolean dialled) {}
+
+  private static final long CALLBACK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  public final LocalNode local;
+  public final TransportHandler handler;
+  public final TransportLimits limits;
+  public final ThrottledWarnings warnings;
+  public final AccessControl gate;
+  public final StreamAdmission admission;
+  public final NettyEventLoops loops;
+  public final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
+  final Map<Route, GroupStreamBinding> routes = new ConcurrentHashMap<>();
+
+  /** All streams on which a node has said its name, from either side. */
+  public final Set<PeerStream> streams = ConcurrentHashMap.newKeySet();
+
+  final PeerExitDetector departures = new PeerExitDetector(this);
+
+  private final AtomicLong connections = new AtomicLong();
+  private final Scheduler timer;
+  private final Consumer<NodeId> seen;
+  private final Consumer<NodeId> getsSnapshots;
+  private volatile boolean closed;
+
+  public TransportContext(
+      LocalNode local,
+      TransportHandler handler,
+      TransportLimits limits,
+      ThrottledWarnings warnings,
+      AccessControl gate,
+      Scheduler timer,
+      Consumer<NodeId> seen,
+      Consumer<NodeId> getsSnapshots) {
+    this.local = local;
+    this.handler = handler;
+    this.limits = limits;
+    this.warnings = warnings;
+    this.gate = gate;
+    this.admission = new StreamAdmission(limits.budget(), gate, warnings, timer);
+    this.loops = new NettyEventLoops(warnings);
+    this.timer = timer;
+    this.seen = seen;
+    this.getsSnapshots = getsSnapshots;
+  }
+
+  Packet.NodeHello hello(ConnectionKind kind) {
+    return new Packet.NodeHello(HelloValidator.PROTOCOL, local, kind.code());
+  }
+
+  /** A number for a connection that is being dialled; they grow, from 1. */
+  long nextConnection() {
+    return connections.incrementAndGet();
+  }
+
+  /** That peer dialled us, so it can be dialled. */
+  void seen(NodeId peer) {
+    seen.accept(peer);
+  }
+
+  public boolean send(GroupId group, Peer to, Message message) {
+    boolean dialled = !ConnectionKind.isReply(message);
+    ConnectionKind kind = ConnectionKind.of(message);
+    GroupStreamBinding link = routes.get(new Route(group, to, kind, dialled));
+    if (link == null && kind == ConnectionKind.SNAPSHOTS && dialled) {
+      getsSnapshots.accept(to.id());
+    }
+    return link != null && link.send(message);
+  }
+
+  /** Ends each stream that was admitted for that directory. */
+  public void reset(GroupId group, Peer peer, String reason) {
+    for (ConnectionKind kind : ConnectionKind.values()) {
+      for (boolean dialled : new boolean[] {true, false}) {
+        GroupStreamBinding link = routes.get(new Route(group, peer, kind, dialled));
+        if (link != null) {
+          link.reset(reason);
+        }
+      }
+    }
+  }
+
+  /** Runs a task later on the timer's thread; never, if the transport is closed. */
+  public void after(long nanos, Runnable task) {
+    timer.after(nanos, task);
+  }
+
+  long nanoTime() {
+    return timer.nanoTime();
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
+
+  /** The handler is told nothing more once this has returned. */
+  public void close() {
+    closed = true;
+    streams.forEach(stream -> awaitCallback(stream.order));
+    awaitCallback(departures.telling);
+  }
+
+  /** Returns when the handler is not being called under that lock, or after a second. */
+  private static void awaitCallback(ReentrantLock held) {
+    try {
+      if (held.tryLock(CALLBACK_NANOS, TimeUnit.NANOSECONDS)) {
+        held.unlock();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,86 @@
+package io.bowline.raft.grpc.internal.tls;
+
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Finds the issuers of a certificate. The JDK's trust manager validates a chain but does not reveal
+ * the path that it used.
+ *
+ * <p>A chain starts with the leaf. Like the JDK, these methods accept the remaining certificates in
+ * any order.
+ */
+final class CertificateChains {
+  private CertificateChains() {}
+
+  /**
+   * Returns the leaf and its issuers, up to a trusted CA or as far as they are known. If a CA has
+   * several certificates, the path uses the one that expires last.
+   */
+  static List<X509Certificate> path(List<X509Certificate> chain, List<X509Certificate> trusted) {
+    List<X509Certificate> path = new ArrayList<>();
+    List<X509Certificate> remaining = new ArrayList<>(chain);
+    Optional<X509Certificate> next = Optional.of(chain.get(0));
+    while (next.isPresent()) {
+      X509Certificate certificate = next.get();
+      path.add(certificate);
+      if (trusted.contains(certificate)) {
+        break;
+      }
+      remaining.remove(certificate);
+      next = issuerOf(certificate, trusted).or(() -> issuerOf(certificate, remaining));
+    }
+    return List.copyOf(path);
+  }
+
+  /**
+   * Finds an issuer that carries a Bowline identity. Every possible issuer counts, not only those
+   * on one path, because the peer chooses the chain and could add a decoy path.
+   */
+  static Optional<X509Certificate> issuerWithIdentity(
+      List<X509Certificate> chain, List<X509Certificate> trusted) {
+    X509Certificate leaf = chain.get(0);
+    if (trusted.contains(leaf)) {
+      return Optional.empty(); // A pinned certificate depends on no issuer.
+    }
+    return Stream.concat(chain.stream(), trusted.stream())
+        .filter(candidate -> !candidate.equals(leaf) && Certificates.hasIdentity(candidate))
+        .filter(
+            candidate ->
+                chain.stream().anyMatch(certificate -> isIssuedBy(certificate, candidate))
+                    || (trusted.contains(candidate) && hasSameSubjectAndKey(leaf, candidate)))
+        .findFirst();
+  }
+
+  /**
+   * The JDK accepts a leaf with the subject and key of a trusted certificate, whoever signed it.
+   */
+  private static boolean hasSameSubjectAndKey(X509Certificate leaf, X509Certificate trusted) {
+    return leaf.getSubjectX500Principal().equals(trusted.getSubjectX500Principal())
+        && leaf.getPublicKey().equals(trusted.getPublicKey());
+  }
+
+  private static Optional<X509Certificate> issuerOf(
+      X509Certificate certificate, List<X509Certificate> candidates) {
+    return candidates.stream()
+        .filter(candidate -> isIssuedBy(certificate, candidate))
+        .max(Comparator.comparing(X509Certificate::getNotAfter));
+  }
+
+  private static boolean isIssuedBy(X509Certificate certificate, X509Certificate issuer) {
+    if (!certificate.getIssuerX500Principal().equals(issuer.getSubjectX500Principal())) {
+      return false;
+    }
+    try {
+      certificate.verify(issuer.getPublicKey());
+      return true;
+    } catch (GeneralSecurityException signedByAnotherKey) {
+      return false;
+    }
+  }
+}

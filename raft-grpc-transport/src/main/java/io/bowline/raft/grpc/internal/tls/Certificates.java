@@ -1,0 +1,120 @@
+package io.bowline.raft.grpc.internal.tls;
+
+import com.google.common.base.Ascii;
+import io.bowline.raft.grpc.Caller;
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import javax.security.auth.x500.X500Principal;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the name in a certificate: the one alternative name {@code bowline://CLUSTER/ROLE/NAME}. No
+ * name server is asked.
+ */
+public final class Certificates {
+  static final String FORM =
+      "bowline://CLUSTER/node/ID, bowline://CLUSTER/client/NAME or bowline://CLUSTER/admin/NAME";
+
+  private static final int URI_NAME = 6; // RFC 5280 §4.2.1.6
+  private static final Pattern NAME =
+      Pattern.compile("bowline://([\\w.-]{1,63})/(node|client|admin)/([\\w.-]{1,63})");
+
+  /** The holder of a certificate. */
+  record Name(String cluster, Caller caller) {
+    @Override
+    public String toString() {
+      return caller + " of cluster '" + cluster + "'";
+    }
+  }
+
+  private Certificates() {}
+
+  /** Null if it has none, or several: nobody shall have to guess which one counts. */
+  static @Nullable Name name(X509Certificate certificate) {
+    List<Matcher> found =
+        uris(certificate).stream().map(NAME::matcher).filter(Matcher::matches).toList();
+    if (found.size() != 1) {
+      return null;
+    }
+    Matcher name = found.get(0);
+    return new Name(
+        name.group(1),
+        new Caller(Caller.Role.valueOf(name.group(2).toUpperCase(Locale.ROOT)), name.group(3)));
+  }
+
+  /** Whether the certificate has any {@code bowline://} name, even a malformed or ambiguous one. */
+  static boolean hasIdentity(X509Certificate certificate) {
+    return uris(certificate).stream().anyMatch(uri -> uri.startsWith("bowline://"));
+  }
+
+  private static List<String> uris(X509Certificate certificate) {
+    try {
+      Collection<List<?>> all = certificate.getSubjectAlternativeNames();
+      return all == null
+          ? List.of()
+          : all.stream()
+              .filter(one -> one.get(0).equals(URI_NAME))
+              .map(one -> String.valueOf(one.get(1)))
+              .toList();
+    } catch (CertificateParsingException e) {
+      return List.of();
+    }
+  }
+
+  /** Why it does not hold at that time; null if it does. */
+  static @Nullable String untimely(X509Certificate certificate, Instant now) {
+    if (now.isAfter(certificate.getNotAfter().toInstant())) {
+      return "it has expired";
+    }
+    return now.isBefore(certificate.getNotBefore().toInstant())
+        ? "it is not valid yet, by this machine's clock"
+        : null;
+  }
+
+  /** Until a little after that time; at most a century. */
+  public static long nanosUntil(Instant end) {
+    long millis =
+        Math.min(Duration.between(Instant.now(), end).toMillis(), TimeUnit.DAYS.toMillis(36_500));
+    return TimeUnit.MILLISECONDS.toNanos(millis + 10);
+  }
+
+  /** That of the other side; null if it has shown none. */
+  public static @Nullable X509Certificate of(@Nullable SSLSession session) {
+    try {
+      return session == null ? null : (X509Certificate) session.getPeerCertificates()[0];
+    } catch (SSLPeerUnverifiedException none) {
+      return null;
+    }
+  }
+
+  static String refusal(X509Certificate certificate, String why) {
+    return "the certificate of " + describe(certificate) + ", is refused: " + why;
+  }
+
+  /** For the log; a stranger may have written all of it. */
+  static String describe(X509Certificate certificate) {
+    Name name = name(certificate);
+    return (name == null ? quoted(certificate.getSubjectX500Principal()) : name)
+        + ", issued by "
+        + quoted(certificate.getIssuerX500Principal())
+        + ", valid from "
+        + certificate.getNotBefore().toInstant()
+        + " to "
+        + certificate.getNotAfter().toInstant();
+  }
+
+  private static String quoted(X500Principal principal) {
+    return "'" + InputBounds.text(Ascii.truncate(principal.getName(), 100, "…")) + "'";
+  }
+}

@@ -1,0 +1,163 @@
+package io.bowline.raft.grpc.internal.tls;
+
+import com.google.common.base.Throwables;
+import io.bowline.raft.grpc.Caller;
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
+import java.io.IOException;
+import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates certificate chains: the peer's during a handshake, and this side's own before use.
+ *
+ * <p>A chain must lead to a trusted CA, its leaf must carry an identity in this cluster, and no
+ * issuer may carry an identity. The identity replaces host name verification, because a host name
+ * does not prove membership. Thread-safe.
+ */
+final class ClusterTrustManager extends X509ExtendedTrustManager {
+  /** The authentication type that the JDK passes for a TLS 1.3 server. Ignored for clients. */
+  private static final String TLS13_AUTH_TYPE = "UNKNOWN";
+
+  private final List<X509Certificate> trusted;
+  private final X509TrustManager authorities;
+  private final String cluster;
+  private final ThrottledWarnings warnings;
+
+  ClusterTrustManager(List<X509Certificate> trusted, String cluster, ThrottledWarnings warnings)
+      throws GeneralSecurityException, IOException {
+    KeyStore store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    for (int i = 0; i < trusted.size(); i++) {
+      store.setCertificateEntry("authority " + i, trusted.get(i));
+    }
+    TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+    factory.init(store);
+    this.authorities = (X509TrustManager) factory.getTrustManagers()[0];
+    this.cluster = cluster;
+    this.trusted = List.copyOf(trusted);
+    this.warnings = warnings;
+  }
+
+  /** Returns why a peer with the same CAs would reject this side's chain now, or null. */
+  @Nullable String ownChainProblem(List<X509Certificate> ownChain) {
+    X509Certificate[] chain = ownChain.toArray(X509Certificate[]::new);
+    String asClient = problem(chain, TLS13_AUTH_TYPE, false);
+    Certificates.Name name = Certificates.name(chain[0]);
+    boolean isServer = name != null && name.caller().role() == Caller.Role.NODE;
+    return asClient == null && isServer ? problem(chain, TLS13_AUTH_TYPE, true) : asClient;
+  }
+
+  /** Warns about a leaf that can sign certificates. OpenSSL creates such leaves by default. */
+  void warnIfCa(X509Certificate leaf) {
+    if (leaf.getBasicConstraints() >= 0) {
+      warnings.warnInSum(
+          "leaf certificate has CA:TRUE",
+          Certificates.describe(leaf) + ". Reissue it with basicConstraints=CA:FALSE");
+    }
+  }
+
+  private void check(X509Certificate[] chain, String kind, boolean wasDialled)
+      throws CertificateException {
+    String problem = problem(chain, kind, wasDialled);
+    if (problem != null) {
+      String message = Certificates.refusal(chain[0], problem);
+      warnings.warnInSum("TLS", message);
+      throw new CertificateException(message);
+    }
+    warnIfCa(chain[0]);
+  }
+
+  private @Nullable String problem(X509Certificate[] chain, String kind, boolean wasDialled) {
+    String problem = Certificates.untimely(chain[0], Instant.now());
+    problem = problem == null ? unvouched(chain, kind, wasDialled) : problem;
+    problem = problem == null ? issuerProblem(chain) : problem;
+    return problem == null ? misnamed(Certificates.name(chain[0]), wasDialled) : problem;
+  }
+
+  /** Without this rule, a client whose certificate has CA:TRUE could sign itself any identity. */
+  private @Nullable String issuerProblem(X509Certificate[] chain) {
+    return CertificateChains.issuerWithIdentity(List.of(chain), trusted)
+        .map(
+            issuer ->
+                "an issuer carries a Bowline identity ("
+                    + Certificates.describe(issuer)
+                    + "); use a CA that has no bowline:// name")
+        .orElse(null);
+  }
+
+  private @Nullable String unvouched(X509Certificate[] chain, String kind, boolean wasDialled) {
+    try {
+      if (wasDialled) {
+        authorities.checkServerTrusted(chain, kind);
+      } else {
+        authorities.checkClientTrusted(chain, kind);
+      }
+      return null;
+    } catch (CertificateException e) {
+      return "no authority here vouches for it ("
+          + InputBounds.text(Throwables.getRootCause(e))
+          + ")";
+    }
+  }
+
+  private @Nullable String misnamed(Certificates.@Nullable Name name, boolean wasDialled) {
+    if (name == null) {
+      return "it needs exactly one alternative name " + Certificates.FORM;
+    }
+    if (!name.cluster().equals(cluster)) {
+      return "this is cluster '" + cluster + "'";
+    }
+    return wasDialled && name.caller().role() != Caller.Role.NODE ? "only a node may answer" : null;
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String kind) throws CertificateException {
+    check(chain, kind, false);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String kind, Socket socket)
+      throws CertificateException {
+    check(chain, kind, false);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String kind, SSLEngine engine)
+      throws CertificateException {
+    check(chain, kind, false);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String kind) throws CertificateException {
+    check(chain, kind, true);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String kind, Socket socket)
+      throws CertificateException {
+    check(chain, kind, true);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String kind, SSLEngine engine)
+      throws CertificateException {
+    check(chain, kind, true);
+  }
+
+  /** None: who dials shall show what it has, and be told what is wrong with it. */
+  @Override
+  public X509Certificate[] getAcceptedIssuers() {
+    return new X509Certificate[0];
+  }
+}

@@ -1,0 +1,116 @@
+package io.bowline.raft.grpc.internal.tls;
+
+import io.grpc.ChannelCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.NettySslContextChannelCredentials;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
+import io.grpc.netty.shaded.io.netty.handler.ssl.IdentityCipherSuiteFilter;
+import io.grpc.netty.shaded.io.netty.handler.ssl.JdkSslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import java.security.SecureRandom;
+import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLContextSpi;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLServerSocketFactory;
+import javax.net.ssl.SSLSessionContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
+
+/**
+ * A {@link TlsContext} as gRPC takes it: {@code io.grpc} alone cannot ask for TLS 1.3 and the JDK's
+ * provider.
+ */
+final class NettyTls {
+  private static final List<String> CIPHERS =
+      List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
+
+  private NettyTls() {}
+
+  static ChannelCredentials dialling(TlsContext tls) {
+    return NettySslContextChannelCredentials.create(context(tls));
+  }
+
+  /** {@code takesTokens}: who has no certificate gets as far as a stream. */
+  static SSLEngine answering(TlsContext tls, boolean takesTokens) {
+    SSLEngine engine = tls.sslContext().createSSLEngine();
+    SSLParameters wanted =
+        new SSLParameters(CIPHERS.toArray(String[]::new), new String[] {"TLSv1.3"});
+    wanted.setApplicationProtocols(new String[] {"h2"});
+    if (takesTokens) {
+      wanted.setWantClientAuth(true);
+    } else {
+      wanted.setNeedClientAuth(true);
+    }
+    engine.setUseClientMode(false);
+    engine.setSSLParameters(wanted);
+    return engine;
+  }
+
+  @SuppressWarnings("deprecation") // the one way to give netty a context of one's own
+  private static SslContext context(TlsContext tls) {
+    ApplicationProtocolConfig http2 =
+        new ApplicationProtocolConfig(
+            ApplicationProtocolConfig.Protocol.ALPN,
+            ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+            ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+            "h2");
+    SSLContext newest =
+        new SSLContext(new Newest(tls), tls.sslContext().getProvider(), "TLSv1.3") {};
+    return new JdkSslContext(
+        newest,
+        true,
+        CIPHERS,
+        IdentityCipherSuiteFilter.INSTANCE,
+        http2,
+        ClientAuth.NONE,
+        new String[] {"TLSv1.3"},
+        false);
+  }
+
+  /** Each connection is of the files as they are then, and resumes no session of older ones. */
+  private static final class Newest extends SSLContextSpi {
+    private final TlsContext tls;
+
+    Newest(TlsContext tls) {
+      this.tls = tls;
+    }
+
+    @Override
+    protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random) {
+      throw new UnsupportedOperationException("its files initialise it");
+    }
+
+    @Override
+    protected SSLEngine engineCreateSSLEngine() {
+      return tls.sslContext().createSSLEngine();
+    }
+
+    @Override
+    protected SSLEngine engineCreateSSLEngine(String host, int port) {
+      return tls.sslContext().createSSLEngine(host, port);
+    }
+
+    @Override
+    protected SSLSocketFactory engineGetSocketFactory() {
+      return tls.sslContext().getSocketFactory();
+    }
+
+    @Override
+    protected SSLServerSocketFactory engineGetServerSocketFactory() {
+      return tls.sslContext().getServerSocketFactory();
+    }
+
+    @Override
+    protected SSLSessionContext engineGetServerSessionContext() {
+      return tls.sslContext().getServerSessionContext();
+    }
+
+    @Override
+    protected SSLSessionContext engineGetClientSessionContext() {
+      return tls.sslContext().getClientSessionContext();
+    }
+  }
+}

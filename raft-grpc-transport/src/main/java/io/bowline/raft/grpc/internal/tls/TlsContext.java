@@ -1,0 +1,221 @@
+package io.bowline.raft.grpc.internal.tls;
+
+import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.ClusterId;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the TLS credentials in use and reloads them when their PEM files change. A rejected reload
+ * is logged and leaves the previous credentials in place.
+ *
+ * <p>Thread-safe. All reloads run on one shared daemon thread.
+ */
+public final class TlsContext {
+  private static final double DAY_SECONDS = 86_400;
+  private static final Duration EXPIRY_WARNING_INTERVAL = Duration.ofHours(1);
+
+  /** Reloads have their own thread because reading a file can block. */
+  private static final ScheduledThreadPoolExecutor READER = reader();
+
+  private final List<TlsCredentials.Source> sources;
+  private final BiFunction<List<TlsCredentials.Text>, ThrottledWarnings, TlsCredentials> parser;
+  private final ThrottledWarnings warnings;
+  private final GuardedLogger log;
+  private volatile TlsCredentials current;
+  private List<TlsCredentials.Text> lastRead;
+  private Instant warnedAt = Instant.MIN;
+
+  /** Parsed from the latest files but not in use. Checked again because it may become valid. */
+  private @Nullable TlsCredentials pending;
+
+  /** Why the latest files are not in use; null if they are. */
+  private volatile @Nullable String reloadProblem;
+
+  private TlsContext(
+      List<TlsCredentials.Source> sources,
+      BiFunction<List<TlsCredentials.Text>, ThrottledWarnings, TlsCredentials> parser,
+      GuardedLogger log) {
+    this.log = log;
+    this.warnings = new ThrottledWarnings(log, System::nanoTime);
+    this.sources = sources;
+    this.parser = parser;
+    this.lastRead = read();
+    this.current = parser.apply(lastRead, warnings);
+    warnOfProblems();
+  }
+
+  /** Loads the credentials of a node, client or operator that has its own certificate. */
+  public static TlsContext of(Path certificate, Path key, Path authorities, GuardedLogger log) {
+    return new TlsContext(
+        List.of(
+            new TlsCredentials.Source("certificate", certificate),
+            new TlsCredentials.Source("key", key),
+            new TlsCredentials.Source("authorities", authorities)),
+        (files, warnings) -> TlsCredentials.of(files.get(0), files.get(1), files.get(2), warnings),
+        log);
+  }
+
+  /** Loads only the trusted CAs, for a client that authenticates with a token. */
+  public static TlsContext trusting(ClusterId cluster, Path authorities, GuardedLogger log) {
+    return new TlsContext(
+        List.of(new TlsCredentials.Source("authorities", authorities)),
+        (files, warnings) -> TlsCredentials.of(cluster.value(), files.get(0), warnings),
+        log);
+  }
+
+  /**
+   * Returns the days until the certificate in use or one of its issuers expires, whichever is
+   * first. The result is negative after that time, and infinite for a client without a certificate.
+   */
+  public double daysLeft() {
+    X509Certificate first = current.firstToExpire();
+    return first == null
+        ? Double.POSITIVE_INFINITY
+        : Duration.between(Instant.now(), first.getNotAfter().toInstant()).toSeconds()
+            / DAY_SECONDS;
+  }
+
+  /** Returns the problems of the credentials in use and of the latest reload, for operators. */
+  public List<String> problems() {
+    return Stream.concat(Stream.ofNullable(current.problem()), Stream.ofNullable(reloadProblem))
+        .toList();
+  }
+
+  public SSLContext sslContext() {
+    return current.context();
+  }
+
+  Certificates.@Nullable Name name() {
+    return current.name();
+  }
+
+  /** Describes the local certificate for error messages, because a TLS alert carries no detail. */
+  String describeOwn() {
+    X509Certificate own = current.own();
+    if (own == null) {
+      return "this side has no certificate";
+    }
+    String untimely = Certificates.untimely(own, Instant.now());
+    return "this side's certificate is of "
+        + Certificates.describe(own)
+        + (untimely == null ? "" : "; " + untimely);
+  }
+
+  /** Starts reloading the files every second. Returns an action that stops the reloads. */
+  public Runnable watch() {
+    ScheduledFuture<?> watching =
+        READER.scheduleWithFixedDelay(this::reload, 0, 1, TimeUnit.SECONDS);
+    return () -> watching.cancel(false);
+  }
+
+  private List<TlsCredentials.Text> read() {
+    return sources.stream().map(TlsCredentials.Source::read).toList();
+  }
+
+  /** Reads the files and switches to them if they are acceptable. Call from one thread only. */
+  public void reload() {
+    List<TlsCredentials.Text> files = read();
+    try {
+      if (!files.equals(lastRead)) {
+        lastRead = files;
+        pending = null; // Discard the previous candidate even if parsing fails.
+        pending = parser.apply(files, warnings);
+      }
+      if (pending != null) {
+        switchIfAcceptable(pending);
+      }
+    } catch (RuntimeException e) {
+      rejectReload(String.valueOf(e.getMessage()));
+    }
+    warnOfExpiry();
+  }
+
+  private void switchIfAcceptable(TlsCredentials next) {
+    String reason = reasonToReject(next);
+    if (reason != null) {
+      rejectReload(reason);
+      return;
+    }
+    current = next;
+    pending = null;
+    reloadProblem = null;
+    log.info("reloaded the TLS files: " + describeOwn());
+    warnOfProblems();
+  }
+
+  private @Nullable String reasonToReject(TlsCredentials next) {
+    if (!Objects.equals(next.name(), name())) {
+      return "the new certificate identifies " + next.name() + ". Use one for " + name();
+    }
+    X509Certificate leaf = next.own();
+    boolean newLeafOutsideValidity =
+        leaf != null
+            && !leaf.equals(current.own())
+            && Certificates.untimely(leaf, Instant.now()) != null;
+    // If the current chain fails validation too, peers may trust a CA that this side does not, such
+    // as a separate CA for clients. Rejecting renewals would then let a working certificate expire.
+    return newLeafOutsideValidity || current.problem() == null ? next.problem() : null;
+  }
+
+  private void rejectReload(String reason) {
+    String problem = "TLS reload rejected, the previous files stay in use: " + reason;
+    if (!problem.equals(reloadProblem)) {
+      reloadProblem = problem;
+      log.warn(null, problem, "holder", name());
+    }
+  }
+
+  private void warnOfProblems() {
+    String problem = current.problem();
+    if (problem != null) {
+      log.warn(null, problem);
+    }
+    X509Certificate leaf = current.own();
+    if (leaf != null) {
+      current.trust().warnIfCa(leaf);
+    }
+  }
+
+  /** Warns in the last tenth of a certificate's lifetime; scheduled renewals happen before that. */
+  private void warnOfExpiry() {
+    X509Certificate first = current.firstToExpire();
+    Instant now = Instant.now();
+    if (first != null && now.isAfter(warnedAt.plus(EXPIRY_WARNING_INTERVAL))) {
+      Instant end = first.getNotAfter().toInstant();
+      Duration lifetime = Duration.between(first.getNotBefore().toInstant(), end);
+      if (now.isAfter(end.minus(lifetime.dividedBy(10)))) {
+        warnedAt = now;
+        log.warn(
+            null, "renew the certificate of " + Certificates.describe(first), "holder", name());
+      }
+    }
+  }
+
+  private static ScheduledThreadPoolExecutor reader() {
+    ScheduledThreadPoolExecutor reader =
+        new ScheduledThreadPoolExecutor(
+            1,
+            task -> {
+              Thread thread = new Thread(task, "bowline-certificates");
+              thread.setDaemon(true);
+              return thread;
+            });
+    reader.setRemoveOnCancelPolicy(true);
+    reader.setKeepAliveTime(5, TimeUnit.SECONDS);
+    reader.allowCoreThreadTimeOut(true);
+    return reader;
+  }
+}

@@ -1,0 +1,174 @@
+package io.bowline.raft.grpc.internal.tls;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNull;
+
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
+import io.bowline.raft.model.Problems;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.util.Comparator;
+import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of a {@link TlsContext} as they were at one time, all fitting each other.
+ *
+ * @param chain the certificates sent in a handshake, leaf first; empty for a client without any
+ * @param path the leaf and its issuers, including the trusted CA if the chain leads to one
+ */
+record TlsCredentials(
+    SSLContext context,
+    ClusterTrustManager trust,
+    List<X509Certificate> chain,
+    List<X509Certificate> path) {
+  private static final int MOST_BYTES = 1 << 20;
+
+  /** One file, and the setting that names it. */
+  record Source(String field, Path path) {
+    /** Its text, or why there is none; both are compared with the last time. */
+    Text read() {
+      try (InputStream in = Files.newInputStream(path)) {
+        return new Text(this, new String(in.readNBytes(MOST_BYTES), ISO_8859_1), null);
+      } catch (IOException e) {
+        return new Text(
+            this,
+            "",
+            "cannot be read ("
+                + e.getClass().getSimpleName()
+                + "): give a file that this user may read");
+      }
+    }
+  }
+
+  /** The content of one. */
+  record Text(Source source, String pem, @Nullable String unread) {
+    /** Null, and a problem is noted, if it is not what it should be. */
+    <T> @Nullable T parse(Parser<T> parser, Problems problems) {
+      String problem = unread;
+      if (problem == null) {
+        try {
+          return parser.parse(pem);
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+          problem =
+              e.getClass() == GeneralSecurityException.class
+                  ? e.getMessage()
+                  : "is damaged, or of another kind (" + InputBounds.text(e) + ")";
+        }
+      }
+      problems.unless(false, "%s=%s %s", source.field(), source.path(), problem);
+      return null;
+    }
+
+    /** Never the key. */
+    @Override
+    public String toString() {
+      return source.toString();
+    }
+  }
+
+  @FunctionalInterface
+  interface Parser<T> {
+    T parse(String pem) throws GeneralSecurityException;
+  }
+
+  /** Of certificate, key and authorities; throws a ConfigException that names all that is wrong. */
+  static TlsCredentials of(
+      Text certificate, Text key, Text authorities, ThrottledWarnings warnings) {
+    Problems problems = new Problems("Tls");
+    List<X509Certificate> chain = certificate.parse(PemParser::certificates, problems);
+    PrivateKey secret =
+        chain == null ? null : key.parse(pem -> PemParser.key(pem, chain.get(0)), problems);
+    List<X509Certificate> trusted = authorities.parse(PemParser::certificates, problems);
+    Certificates.Name name = chain == null ? null : Certificates.name(chain.get(0));
+    problems.unless(
+        chain == null || name != null,
+        "certificate=%s needs exactly one alternative name %s",
+        certificate.source().path(),
+        Certificates.FORM);
+    problems.throwIfAny();
+    String cluster = requireNonNull(name).cluster();
+    return create(secret, requireNonNull(chain), requireNonNull(trusted), cluster, warnings);
+  }
+
+  /** Of authorities alone. */
+  static TlsCredentials of(String cluster, Text authorities, ThrottledWarnings warnings) {
+    Problems problems = new Problems("Tls");
+    List<X509Certificate> trusted = authorities.parse(PemParser::certificates, problems);
+    problems.throwIfAny();
+    return create(null, List.of(), requireNonNull(trusted), cluster, warnings);
+  }
+
+  private static TlsCredentials create(
+      @Nullable PrivateKey key,
+      List<X509Certificate> chain,
+      List<X509Certificate> trusted,
+      String cluster,
+      ThrottledWarnings warnings) {
+    try {
+      ClusterTrustManager trust = new ClusterTrustManager(trusted, cluster, warnings);
+      SSLContext context = SSLContext.getInstance("TLSv1.3");
+      context.init(key == null ? null : keys(key, chain), new TrustManager[] {trust}, null);
+      return new TlsCredentials(
+          context,
+          trust,
+          chain,
+          chain.isEmpty() ? List.of() : CertificateChains.path(chain, trusted));
+    } catch (GeneralSecurityException | IOException e) {
+      throw new IllegalArgumentException("this JDK makes no TLS 1.3 of these files: " + e, e);
+    }
+  }
+
+  private static KeyManager[] keys(PrivateKey key, List<X509Certificate> chain)
+      throws GeneralSecurityException, IOException {
+    char[] none = {};
+    KeyStore store =
+        KeyStore.getInstance(
+            "JKS"); // in memory only; PKCS12 would derive a key from no password, slowly
+    store.load(null, null);
+    store.setKeyEntry("own", key, none, chain.toArray(new X509Certificate[0]));
+    KeyManagerFactory factory = KeyManagerFactory.getInstance("SunX509");
+    factory.init(store, none);
+    return factory.getKeyManagers();
+  }
+
+  /** The holder; null without a certificate. */
+  Certificates.@Nullable Name name() {
+    X509Certificate own = own();
+    return own == null ? null : Certificates.name(own);
+  }
+
+  /** Returns the leaf certificate, or null for a client without one. */
+  @Nullable X509Certificate own() {
+    return chain.isEmpty() ? null : chain.get(0);
+  }
+
+  /** Returns the certificate on the path that expires first, or null if the path is empty. */
+  @Nullable X509Certificate firstToExpire() {
+    return path.stream().min(Comparator.comparing(X509Certificate::getNotAfter)).orElse(null);
+  }
+
+  /** Returns why peers would reject these credentials now, with the remedy, or null. */
+  @Nullable String problem() {
+    String problem = chain.isEmpty() ? null : trust.ownChainProblem(chain);
+    return problem == null
+        ? null
+        : "peers with the same CA file will reject the certificate of "
+            + Certificates.describe(chain.get(0))
+            + ": "
+            + problem
+            + ". Check the dates, the CA file, the intermediate certificates after the leaf,"
+            + " and the key usages (clientAuth, and for a node also serverAuth)";
+  }
+}

@@ -1,0 +1,420 @@
+package io.bowline.raft.grpc.internal.wire;
+
+import static io.bowline.raft.grpc.internal.wire.PeerBatchCodec.tag;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.proto.ClientBatch;
+import io.bowline.raft.grpc.proto.ClientHello;
+import io.bowline.raft.grpc.proto.Greet;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.TraceContext;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's requests as {@code ClientBatch} and back, by hand: no object is made for a request but
+ * the request. A group's name is written once for all requests of a batch that follow it.
+ */
+public final class ClientRequestCodec {
+  /**
+   * What a request may take beside its payload: ten numbers of at most 11 bytes, a name, a trace.
+   */
+  private static final int HEADER_BYTES = 224;
+
+  private static final int REQUEST_TAG =
+      tag(ClientBatch.REQUESTS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+  private static final int HELLO_TAG =
+      tag(ClientBatch.HELLO_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+
+  private static final int ID = io.bowline.raft.grpc.proto.ClientRequest.ID_FIELD_NUMBER;
+  private static final int GROUP = io.bowline.raft.grpc.proto.ClientRequest.GROUP_FIELD_NUMBER;
+  private static final int TIMEOUT =
+      io.bowline.raft.grpc.proto.ClientRequest.TIMEOUT_NANOS_FIELD_NUMBER;
+  private static final int SESSION = io.bowline.raft.grpc.proto.ClientRequest.SESSION_FIELD_NUMBER;
+  private static final int SEQUENCE =
+      io.bowline.raft.grpc.proto.ClientRequest.SEQUENCE_FIELD_NUMBER;
+  private static final int LOWEST =
+      io.bowline.raft.grpc.proto.ClientRequest.LOWEST_WANTED_FIELD_NUMBER;
+  private static final int KEY_HIGH =
+      io.bowline.raft.grpc.proto.ClientRequest.SESSION_KEY_HIGH_FIELD_NUMBER;
+  private static final int KEY_LOW =
+      io.bowline.raft.grpc.proto.ClientRequest.SESSION_KEY_LOW_FIELD_NUMBER;
+  private static final int GREET = io.bowline.raft.grpc.proto.ClientRequest.GREET_FIELD_NUMBER;
+  private static final int TRACE = io.bowline.raft.grpc.proto.ClientRequest.TRACE_FIELD_NUMBER;
+  private static final int COMMAND = io.bowline.raft.grpc.proto.ClientRequest.COMMAND_FIELD_NUMBER;
+  private static final int QUERY = io.bowline.raft.grpc.proto.ClientRequest.QUERY_FIELD_NUMBER;
+  private static final int OPEN =
+      io.bowline.raft.grpc.proto.ClientRequest.OPEN_SESSION_FIELD_NUMBER;
+  private static final int CLOSE =
+      io.bowline.raft.grpc.proto.ClientRequest.CLOSE_SESSION_FIELD_NUMBER;
+  private static final int LEASE = io.bowline.raft.grpc.proto.ClientRequest.LEASE_FIELD_NUMBER;
+  private static final int ANY_MEMBER =
+      io.bowline.raft.grpc.proto.ClientRequest.ANY_MEMBER_FIELD_NUMBER;
+  private static final int AT_LEAST =
+      io.bowline.raft.grpc.proto.ClientRequest.AT_LEAST_INDEX_FIELD_NUMBER;
+  private static final int AT_MOST_OLD =
+      io.bowline.raft.grpc.proto.ClientRequest.AT_MOST_OLD_NANOS_FIELD_NUMBER;
+  private static final int FOUNDING_HIGH =
+      io.bowline.raft.grpc.proto.ClientRequest.AT_LEAST_FOUNDING_HIGH_FIELD_NUMBER;
+  private static final int FOUNDING_LOW =
+      io.bowline.raft.grpc.proto.ClientRequest.AT_LEAST_FOUNDING_LOW_FIELD_NUMBER;
+
+  /** The requests of one message. */
+  public record Received(
+      @Nullable ClientHello hello, List<ClientRequest> requests, boolean opensSessions) {}
+
+  /**
+   * The names in the requests before, in the same message: they are not sent again.
+   *
+   * @param group null in front of the first request
+   * @param key of the newest request that has one
+   */
+  private record Before(@Nullable GroupId group, @Nullable SessionKey key) {
+    static final Before NOTHING = new Before(null, null);
+
+    Before and(ClientRequest request) {
+      SessionKey named = ClientRequestCodec.key(request);
+      boolean isSame = request.group().equals(group) && !isNews(named);
+      return isSame ? this : new Before(request.group(), named == null ? key : named);
+    }
+
+    boolean isNews(@Nullable SessionKey named) {
+      return named != null && !named.equals(key);
+    }
+  }
+
+  private ClientRequestCodec() {}
+
+  /** About what a request takes, and never less. */
+  public static long byteLength(ClientRequest request) {
+    Payload payload = payload(request);
+    return HEADER_BYTES + (payload == null ? 0L : payload.length());
+  }
+
+  private static @Nullable Payload payload(ClientRequest request) {
+    if (request instanceof ClientRequest.Command command) {
+      return command.command();
+    }
+    return request instanceof ClientRequest.Query query ? query.query() : null;
+  }
+
+  private static @Nullable SessionKey key(ClientRequest request) {
+    if (request instanceof ClientRequest.OpenSession open) {
+      return open.key();
+    }
+    SessionHeader session = session(request);
+    return session == null ? null : session.key();
+  }
+
+  private static @Nullable SessionHeader session(ClientRequest request) {
+    if (request instanceof ClientRequest.Command command) {
+      return command.session();
+    }
+    return request instanceof ClientRequest.CloseSession close ? close.session() : null;
+  }
+
+  /** The requests as one message; encoded when gRPC takes it. */
+  public static OutgoingMessage encode(List<ClientRequest> requests) {
+    int[] lengths = new int[requests.size()];
+    long total = 0;
+    Before before = Before.NOTHING;
+    for (int i = 0; i < lengths.length; i++) {
+      ClientRequest request = requests.get(i);
+      lengths[i] = length(request, before);
+      before = before.and(request);
+      total +=
+          CodedOutputStream.computeUInt32SizeNoTag(REQUEST_TAG)
+              + CodedOutputStream.computeUInt32SizeNoTag(lengths[i])
+              + lengths[i];
+    }
+    return new Requests(Math.toIntExact(total), requests, lengths);
+  }
+
+  private static int length(ClientRequest request, Before before) {
+    int length =
+        CodedOutputStream.computeUInt64Size(ID, request.id())
+            + CodedOutputStream.computeUInt64Size(TIMEOUT, timeoutNanos(request));
+    if (!request.group().equals(before.group())) {
+      length += CodedOutputStream.computeStringSize(GROUP, request.group().value());
+    }
+    SessionHeader session = session(request);
+    if (session != null) {
+      length +=
+          CodedOutputStream.computeUInt64Size(SESSION, session.session())
+              + CodedOutputStream.computeUInt64Size(SEQUENCE, session.sequence())
+              + CodedOutputStream.computeUInt64Size(LOWEST, session.lowestWanted());
+    }
+    if (before.isNews(key(request))) {
+      length +=
+          CodedOutputStream.computeFixed64Size(KEY_HIGH, 0)
+              + CodedOutputStream.computeFixed64Size(KEY_LOW, 0);
+    }
+    if (request instanceof ClientRequest.Greet greet) {
+      return length + CodedOutputStream.computeMessageSize(GREET, greet(greet));
+    }
+    if (request instanceof ClientRequest.Query query) {
+      length += readModeLength(query.mode());
+    } else if (request instanceof ClientRequest.Command command && command.trace() != null) {
+      length += CodedOutputStream.computeMessageSize(TRACE, trace(command.trace()));
+    }
+    Payload payload = payload(request);
+    return length
+        + (payload == null
+            ? CodedOutputStream.computeBoolSize(OPEN, true)
+            : PeerBatchCodec.length(COMMAND, payload));
+  }
+
+  private static void write(CodedOutputStream out, ClientRequest request, Before before)
+      throws IOException {
+    out.writeUInt64(ID, request.id());
+    if (!request.group().equals(before.group())) {
+      out.writeString(GROUP, request.group().value());
+    }
+    out.writeUInt64(TIMEOUT, timeoutNanos(request));
+    SessionHeader session = session(request);
+    if (session != null) {
+      out.writeUInt64(SESSION, session.session());
+      out.writeUInt64(SEQUENCE, session.sequence());
+      out.writeUInt64(LOWEST, session.lowestWanted());
+    }
+    SessionKey key = key(request);
+    if (key != null && before.isNews(key)) {
+      out.writeFixed64(KEY_HIGH, key.high());
+      out.writeFixed64(KEY_LOW, key.low());
+    }
+    if (request instanceof ClientRequest.Command command) {
+      PeerBatchCodec.write(out, COMMAND, command.command());
+      if (command.trace() != null) {
+        out.writeMessage(TRACE, trace(command.trace()));
+      }
+    } else if (request instanceof ClientRequest.Query query) {
+      PeerBatchCodec.write(out, QUERY, query.query());
+      writeReadMode(out, query.mode());
+    } else if (request instanceof ClientRequest.OpenSession) {
+      out.writeBool(OPEN, true);
+    } else if (request instanceof ClientRequest.CloseSession) {
+      out.writeBool(CLOSE, true);
+    } else if (request instanceof ClientRequest.Greet greet) {
+      out.writeMessage(GREET, greet(greet));
+    } else {
+      throw new AssertionError("no form for " + request);
+    }
+  }
+
+  private static Greet greet(ClientRequest.Greet request) {
+    FoundingId pinned = request.pinned();
+    return pinned == null
+        ? Greet.getDefaultInstance()
+        : Greet.newBuilder().setPinned(ClientReplyCodec.founding(pinned)).build();
+  }
+
+  private static io.bowline.raft.grpc.proto.TraceContext trace(TraceContext trace) {
+    return io.bowline.raft.grpc.proto.TraceContext.newBuilder()
+        .setTraceHigh(trace.traceHigh())
+        .setTraceLow(trace.traceLow())
+        .setSpan(trace.span())
+        .build();
+  }
+
+  private static TraceContext trace(byte[] bytes) throws IOException {
+    var trace = io.bowline.raft.grpc.proto.TraceContext.parseFrom(bytes);
+    return new TraceContext(trace.getTraceHigh(), trace.getTraceLow(), trace.getSpan());
+  }
+
+  /** What is overdue has no time left; the wire knows no negative numbers. */
+  private static long timeoutNanos(ClientRequest request) {
+    return Math.min(Math.max(0, request.timeoutNanos()), InputBounds.LARGEST);
+  }
+
+  /** Reads what {@link #encode} wrote; payloads stay where they are. */
+  public static Received decode(byte[] bytes) throws IOException {
+    ClientHello hello = null;
+    boolean opensSessions = false;
+    List<ClientRequest> requests = new ArrayList<>();
+    CodedInputStream in = CodedInputStream.newInstance(bytes);
+    try {
+      Before before = Before.NOTHING;
+      int count = 0;
+      for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+        if (tag == REQUEST_TAG) {
+          InputBounds.atMost("requests of one message", ++count, InputBounds.ITEMS);
+          ClientRequest request = request(in, bytes, before);
+          if (request != null) {
+            before = before.and(request);
+            requests.add(request);
+            opensSessions |= request instanceof ClientRequest.OpenSession;
+          }
+        } else if (tag == HELLO_TAG) {
+          hello = ClientHello.parseFrom(in.readByteArray());
+        } else {
+          in.skipField(tag);
+        }
+      }
+    } catch (IllegalArgumentException e) {
+      throw new IOException("a client's request is at fault: " + InputBounds.text(e), e);
+    }
+    return new Received(hello, requests, opensSessions);
+  }
+
+  private static @Nullable ClientRequest request(CodedInputStream in, byte[] bytes, Before before)
+      throws IOException {
+    int limit = in.pushLimit(in.readRawVarint32());
+    long id = 0;
+    GroupId group = before.group();
+    long timeoutNanos = 0;
+    long session = 0;
+    long sequence = 0;
+    long lowestWanted = 0;
+    boolean namesKey = false;
+    long keyHigh = 0;
+    long keyLow = 0;
+    FoundingId pinned = null;
+    int mode = 0;
+    long modeValue = 0;
+    long foundingHigh = 0;
+    long foundingLow = 0;
+    TraceContext trace = null;
+    int kind = 0;
+    Payload payload = Payload.EMPTY;
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      int field = WireFormat.getTagFieldNumber(tag);
+      switch (field) {
+        case ID -> id = InputBounds.number("id", in.readUInt64());
+        case GROUP -> group = GroupId.of(InputBounds.name("group", in.readString()));
+        case TIMEOUT -> timeoutNanos = InputBounds.number("timeout_nanos", in.readUInt64());
+        case SESSION -> session = InputBounds.number("session", in.readUInt64());
+        case SEQUENCE -> sequence = InputBounds.number("sequence", in.readUInt64());
+        case LOWEST -> lowestWanted = InputBounds.number("lowest_wanted", in.readUInt64());
+        case KEY_HIGH -> {
+          namesKey = true;
+          keyHigh = in.readFixed64();
+        }
+        case KEY_LOW -> {
+          namesKey = true;
+          keyLow = in.readFixed64();
+        }
+        case GREET -> {
+          kind = field;
+          Greet greet = Greet.parseFrom(in.readByteArray());
+          pinned = greet.hasPinned() ? ClientReplyCodec.founding(greet.getPinned()) : null;
+        }
+        case COMMAND, QUERY -> {
+          kind = field;
+          payload = PeerBatchCodec.payload(in, bytes);
+        }
+        case LEASE, ANY_MEMBER, AT_LEAST, AT_MOST_OLD -> {
+          mode = field;
+          modeValue = in.readUInt64();
+        }
+        case FOUNDING_HIGH -> foundingHigh = in.readFixed64();
+        case FOUNDING_LOW -> foundingLow = in.readFixed64();
+        case TRACE -> trace = trace(in.readByteArray());
+        case OPEN, CLOSE -> {
+          kind = field;
+          in.skipField(tag);
+        }
+        default -> in.skipField(tag);
+      }
+    }
+    in.popLimit(limit);
+    if (group == null) {
+      throw new IOException("the first request of a batch names no group");
+    }
+    if (kind == QUERY) { // it has no session
+      return new ClientRequest.Query(
+          id, group, timeoutNanos, payload, toReadMode(mode, modeValue, foundingHigh, foundingLow));
+    }
+    SessionKey known = before.key();
+    SessionKey key = namesKey || known == null ? new SessionKey(keyHigh, keyLow) : known;
+    SessionHeader header = new SessionHeader(session, key, sequence, lowestWanted);
+    return switch (kind) {
+      case COMMAND -> new ClientRequest.Command(id, group, timeoutNanos, header, payload, trace);
+      case OPEN -> new ClientRequest.OpenSession(id, group, timeoutNanos, key);
+      case GREET -> new ClientRequest.Greet(id, group, timeoutNanos, pinned);
+      case CLOSE -> new ClientRequest.CloseSession(id, group, timeoutNanos, header);
+      default -> null;
+    };
+  }
+
+  private static final class Requests extends OutgoingMessage {
+    private final List<ClientRequest> requests;
+    private final int[] lengths;
+
+    Requests(int byteLength, List<ClientRequest> requests, int[] lengths) {
+      super(byteLength);
+      this.requests = requests;
+      this.lengths = lengths;
+    }
+
+    @Override
+    void encode(CodedOutputStream out) throws IOException {
+      Before before = Before.NOTHING;
+      for (int i = 0; i < lengths.length; i++) {
+        ClientRequest request = requests.get(i);
+        out.writeUInt32NoTag(REQUEST_TAG);
+        out.writeUInt32NoTag(lengths[i]);
+        write(out, request, before);
+        before = before.and(request);
+      }
+    }
+  }
+
+  /** The default read mode, linearizable, is encoded as no field at all. */
+  private static int readModeLength(ReadMode mode) {
+    if (mode instanceof ReadMode.Linearizable) {
+      return 0;
+    }
+    if (mode instanceof ReadMode.AtLeast least) {
+      return CodedOutputStream.computeUInt64Size(AT_LEAST, least.index())
+          + CodedOutputStream.computeFixed64Size(FOUNDING_HIGH, 0)
+          + CodedOutputStream.computeFixed64Size(FOUNDING_LOW, 0);
+    }
+    if (mode instanceof ReadMode.AtMostOld old) {
+      return CodedOutputStream.computeUInt64Size(AT_MOST_OLD, old.ageNanos());
+    }
+    return CodedOutputStream.computeBoolSize(
+        mode instanceof ReadMode.Lease ? LEASE : ANY_MEMBER, true);
+  }
+
+  private static void writeReadMode(CodedOutputStream out, ReadMode mode) throws IOException {
+    if (mode instanceof ReadMode.Lease) {
+      out.writeBool(LEASE, true);
+    } else if (mode instanceof ReadMode.AnyMember) {
+      out.writeBool(ANY_MEMBER, true);
+    } else if (mode instanceof ReadMode.AtLeast least) {
+      out.writeUInt64(AT_LEAST, least.index());
+      out.writeFixed64(FOUNDING_HIGH, least.founding().high());
+      out.writeFixed64(FOUNDING_LOW, least.founding().low());
+    } else if (mode instanceof ReadMode.AtMostOld old) {
+      out.writeUInt64(AT_MOST_OLD, old.ageNanos());
+    } else if (!(mode instanceof ReadMode.Linearizable)) {
+      throw new AssertionError("no form for " + mode);
+    }
+  }
+
+  /** Converts a decoded read-mode field. {@code field} is 0 if the request had none. */
+  private static ReadMode toReadMode(int field, long value, long foundingHigh, long foundingLow)
+      throws IOException {
+    return switch (field) {
+      case LEASE -> ReadMode.lease();
+      case ANY_MEMBER -> ReadMode.anyMember();
+      case AT_LEAST ->
+          new ReadMode.AtLeast(
+              new FoundingId(foundingHigh, foundingLow),
+              InputBounds.number("at_least_index", value));
+      case AT_MOST_OLD -> new ReadMode.AtMostOld(InputBounds.ordinal("at_most_old_nanos", value));
+      default -> ReadMode.linearizable();
+    };
+  }
+}

@@ -1,0 +1,20 @@
+package io.bowline.raft.grpc.internal.wire;
+
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
+import java.io.IOException;
+
+/** A message of generated code on its way out. */
+public final class OutgoingProtobuf extends OutgoingMessage {
+  private final MessageLite message;
+
+  public OutgoingProtobuf(MessageLite message) {
+    super(message.getSerializedSize());
+    this.message = message;
+  }
+
+  @Override
+  void encode(CodedOutputStream out) throws IOException {
+    message.writeTo(out);
+  }
+}

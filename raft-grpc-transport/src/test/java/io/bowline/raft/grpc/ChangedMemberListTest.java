@@ -1,0 +1,130 @@
+package io.bowline.raft.grpc;
+
+import static io.bowline.raft.grpc.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftConfig;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome.Done;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Members are opened with lists that are not their stored membership. */
+class ChangedMemberListTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Member STRANGER = Member.voter(NodeId.of("n9"), "127.0.0.1:1");
+
+  @TempDir Path directory;
+  private final List<RaftHost> hosts = new ArrayList<>();
+  private final CapturedWarnings warnings = new CapturedWarnings(GroupBuilder.class);
+
+  @AfterEach
+  void stop() {
+    hosts.forEach(RaftHost::close);
+    warnings.close();
+  }
+
+  /** On any free port. */
+  private RaftHost host(String id) throws RaftException {
+    RaftHost host =
+        RaftHost.builder()
+            .cluster(ClusterId.of("test"))
+            .node(NodeId.of(id))
+            .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
+            .open();
+    hosts.add(host);
+    return host;
+  }
+
+  /** The same node under another port. */
+  private RaftHost moved(RaftHost before) throws RaftException {
+    RaftHost now = host(before.node().value());
+    before.close();
+    return now;
+  }
+
+  private GroupBuilder<String, Long> group(RaftHost host) {
+    return host.group(GroupId.of("moved"), new WordCount())
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .config(RaftConfig.builder().electionTimeout(Duration.ofMillis(500)).build())
+        .directory(directory.resolve(host.node().value()));
+  }
+
+  private static Member member(RaftHost host) {
+    return Member.voter(host.node(), host.address());
+  }
+
+  private static boolean commits(RaftNode<String, Long> node) {
+    return node.propose("x").join() instanceof Outcome.Committed;
+  }
+
+  @Test
+  void aNodeThatIsNotWhereItsGroupLooksForItSaysSo() throws Exception {
+    RaftHost before = host("n1");
+    String stored = before.address();
+    RaftNode<String, Long> node = group(before).bootstrap(Membership.of(member(before)));
+    await().until(node::isLeader);
+    RaftHost now = moved(before);
+
+    group(now).bootstrapOrResume(Membership.of(member(now)));
+
+    assertThat(warnings.of("n1 is opened as " + now.address(), stored)).hasSize(1);
+    assertThat(warnings.of("is not its stored membership")).isEmpty();
+  }
+
+  @Test
+  void aFounderAndOneThatJoinedMoveAtOnceAndTheirListsChangeNothing() throws Exception {
+    RaftHost n1 = host("n1");
+    RaftHost n2 = host("n2");
+    String stored = n2.address();
+    RaftNode<String, Long> founder = group(n1).bootstrap(Membership.of(member(n1)));
+    group(n2).join();
+    await().until(() -> commits(founder));
+    Done added = (Done) founder.admin().add(n2.node(), stored).join();
+    RaftHost n1Now = moved(n1);
+    RaftHost n2Now = moved(n2);
+
+    RaftNode<String, Long> first =
+        group(n1Now).bootstrapOrResume(Membership.of(member(n1Now), member(n2Now), STRANGER));
+    RaftNode<String, Long> second = group(n2Now).resume(Membership.of(member(n1Now)));
+
+    await()
+        .atMost(PATIENCE)
+        .until(() -> Stream.of(first, second).anyMatch(ChangedMemberListTest::commits));
+    assertThat(first.status().join().membership()).isEqualTo(added.membership());
+    assertThat(warnings.of("that n1 is opened with"))
+        .singleElement()
+        .asString()
+        .contains(": n2 is at " + stored + ", not " + n2Now.address() + "; n9 is no member.");
+    assertThat(warnings.of("that n2 is opened with", "n2 is a member too")).hasSize(1);
+  }
+
+  @Test
+  void aFoundingGoesOnOnlyWithItsOwnList() throws Exception {
+    RaftHost before = host("n1");
+    group(before).bootstrap(Membership.of(member(before), STRANGER));
+    RaftHost now = moved(before);
+
+    assertThatThrownBy(() -> group(now).bootstrapOrResume(Membership.of(member(now))))
+        .isInstanceOf(RaftException.class)
+        .hasMessageContaining("was made with the list [n1 VOTER, n9 VOTER]");
+  }
+}

@@ -1,0 +1,71 @@
+package io.bowline.raft.grpc;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.Snapshottable;
+import io.bowline.raft.StateMachine;
+import io.bowline.raft.StateSnapshot;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Counts commands; its snapshot has any size, and each byte of it is known. */
+final class LargeSnapshotStateMachine implements StateMachine<String, Long>, Snapshottable {
+  private static final int PIECE = 64 << 10;
+
+  final AtomicInteger restored = new AtomicInteger();
+  volatile long count;
+  private final int pieces;
+
+  LargeSnapshotStateMachine(long bytes) {
+    this.pieces = (int) (bytes / PIECE);
+  }
+
+  @Override
+  public void apply(CommittedBatch<String, Long> batch) {
+    while (batch.next()) {
+      long next = count + 1;
+      count = next;
+      batch.reply(next);
+    }
+  }
+
+  @Override
+  public Long query(String query) {
+    return count;
+  }
+
+  @Override
+  public StateSnapshot snapshot() {
+    long then = count;
+    return out -> {
+      DataOutputStream data = new DataOutputStream(out);
+      data.writeLong(then);
+      SplittableRandom content = new SplittableRandom(then);
+      byte[] piece = new byte[PIECE];
+      for (int i = 0; i < pieces; i++) {
+        content.nextBytes(piece);
+        data.write(piece);
+      }
+    };
+  }
+
+  @Override
+  public void restore(InputStream state) throws IOException {
+    DataInputStream data = new DataInputStream(state);
+    long then = data.readLong();
+    SplittableRandom content = new SplittableRandom(then);
+    byte[] expected = new byte[PIECE];
+    for (int i = 0; i < pieces; i++) {
+      content.nextBytes(expected);
+      if (!Arrays.equals(expected, data.readNBytes(PIECE))) {
+        throw new IOException("piece " + i + " of the state at " + then + " is another one");
+      }
+    }
+    count = then;
+    restored.incrementAndGet();
+  }
+}

@@ -1,0 +1,83 @@
+package io.bowline.raft.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Message;
+import java.io.IOException;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/** Connections that are answered and die young do not begin the pauses anew. */
+class ShortLivedConnectionTest {
+  private static final Duration LIFETIME = Duration.ofMillis(300);
+
+  private final ManualScheduler clock = new ManualScheduler();
+
+  /** Lets each connection live for a moment, then resets it; takes note of each attempt. */
+  private final class Reaper implements AutoCloseable {
+    final AtomicInteger attempts = new AtomicInteger();
+    private final TcpProxy relay;
+    private volatile boolean healed;
+
+    Reaper(String target) throws IOException {
+      relay = new TcpProxy(target, this::accepted);
+    }
+
+    String address() {
+      return relay.address();
+    }
+
+    void heal() {
+      healed = true;
+    }
+
+    private void accepted(Socket near) {
+      attempts.incrementAndGet();
+      if (!healed) {
+        clock.after(LIFETIME.toNanos(), () -> reset(near));
+      }
+    }
+
+    private static void reset(Socket socket) {
+      try (socket) {
+        socket.setSoLinger(true, 0);
+      } catch (IOException alreadyClosed) {
+        // The peer closed the connection first.
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      relay.close();
+    }
+  }
+
+  @Test
+  void theyAreDialledAtGrowingPausesAndFoundSoonAfterwards() throws IOException {
+    try (TestHost n1 = TestHost.start("n1", clock).serve();
+        TestHost n2 = TestHost.start("n2", clock).serve();
+        Reaper there = new Reaper(n2.transport.address());
+        Reaper back = new Reaper(n1.transport.address())) {
+      n1.transport.peers(TestHost.GROUP, Map.of(n2.id, List.of(there.address())));
+      n2.transport.peers(TestHost.GROUP, Map.of(n1.id, List.of(back.address())));
+      clock.advanceUntil(() -> there.attempts.get() >= 6 && !n1.opened.isEmpty());
+
+      int before = there.attempts.get();
+      clock.advanceGradually(Duration.ofSeconds(10));
+      clock.advanceUntil(() -> there.attempts.get() > before);
+      // Two connections, each at most once in the longest pause, and once when the other dials.
+      assertThat(there.attempts.get() - before).isLessThan(40);
+
+      there.heal();
+      back.heal();
+      Message vote = new Message.PreVote(n1.id, 1, EntryId.ZERO);
+      clock.advanceUntil(() -> n1.send(n2, vote));
+      assertThat(clock.maxDelay()).isLessThanOrEqualTo(Duration.ofSeconds(2));
+    }
+  }
+}

@@ -1,0 +1,176 @@
+package io.bowline.raft.grpc;
+
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Date;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/** A certificate authority that writes PEM files, as an operator's would. */
+final class TestCertificateAuthority {
+  /** The three files of one holder. */
+  record Held(Path certificate, Path key, Path authorities) {
+    static Held in(Path directory) throws IOException {
+      Files.createDirectories(directory);
+      return new Held(
+          directory.resolve("tls.crt"), directory.resolve("tls.key"), directory.resolve("ca.crt"));
+    }
+
+    Tls tls() {
+      return Tls.of(certificate, key, authorities);
+    }
+
+    Held trusting(TestCertificateAuthority... all) throws IOException {
+      replace(
+          authorities,
+          Stream.of(all).map(authority -> authority.pem).collect(Collectors.joining()));
+      return this;
+    }
+  }
+
+  private static final AtomicLong SERIALS = new AtomicLong();
+
+  private final X500Name name;
+  private final KeyPair keys = pair("EC");
+  private final String pem;
+
+  /** The PEM certificates that follow an issued leaf; empty for a root CA. */
+  private final String intermediates;
+
+  TestCertificateAuthority(String name) throws Exception {
+    this.intermediates = "";
+    this.name = new X500Name("CN=" + name);
+    this.pem =
+        signed(
+            begin(this.name, keys, -100, 100)
+                .addExtension(Extension.basicConstraints, true, new BasicConstraints(true)));
+  }
+
+  private TestCertificateAuthority(
+      TestCertificateAuthority parent, String name, int from, int to, String... uris)
+      throws Exception {
+    this.name = new X500Name("CN=" + name);
+    this.pem =
+        parent.signed(
+            parent
+                .begin(this.name, keys, from, to, uris)
+                .addExtension(Extension.basicConstraints, true, new BasicConstraints(true)));
+    this.intermediates = pem + parent.intermediates;
+  }
+
+  /** Issues a CA:TRUE certificate that is valid between the given days, counted from now. */
+  TestCertificateAuthority subordinate(String name, int from, int to, String... uris)
+      throws Exception {
+    return new TestCertificateAuthority(this, name, from, to, uris);
+  }
+
+  /** Writes this subordinate's own chain and key. */
+  Held asLeaf(Path directory) throws IOException {
+    return write(directory, intermediates, keys);
+  }
+
+  /** Issues a leaf that has the subject and key of {@code original}. */
+  Held issueLookalike(Path directory, TestCertificateAuthority original, String uri)
+      throws Exception {
+    return write(
+        directory, signed(begin(original.name, original.keys, -1, 30, uri)), original.keys);
+  }
+
+  /** Issues a leaf with a single extended key usage. */
+  Held issueFor(KeyPurposeId usage, Path directory, String uri) throws Exception {
+    KeyPair own = pair("EC");
+    X509v3CertificateBuilder certificate =
+        begin(new X500Name("CN=somebody"), own, -1, 30, uri)
+            .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(usage));
+    return write(directory, signed(certificate) + intermediates, own);
+  }
+
+  /** Valid from yesterday for a month; it trusts this authority. */
+  Held issue(Path directory, String... uris) throws Exception {
+    return issue(directory, "EC", -1, 30, uris).trusting(this);
+  }
+
+  /** Valid between those days, counted from now; whom it trusts stays as it is. */
+  Held issue(Path directory, String kind, int from, double to, String... uris) throws Exception {
+    KeyPair own = pair(kind);
+    X509v3CertificateBuilder certificate = begin(new X500Name("CN=somebody"), own, from, to, uris);
+    return write(directory, signed(certificate) + intermediates, own);
+  }
+
+  private static Held write(Path directory, String chain, KeyPair own) throws IOException {
+    Held held = Held.in(directory);
+    replace(held.certificate, chain);
+    replace(held.key, pem("PRIVATE KEY", own.getPrivate().getEncoded()));
+    return held;
+  }
+
+  private X509v3CertificateBuilder begin(
+      X500Name subject, KeyPair of, int from, double to, String... uris) throws IOException {
+    X509v3CertificateBuilder certificate =
+        new JcaX509v3CertificateBuilder(
+            name,
+            BigInteger.valueOf(SERIALS.incrementAndGet()),
+            day(from),
+            day(to),
+            subject,
+            of.getPublic());
+    if (uris.length > 0) {
+      GeneralName[] names =
+          Stream.of(uris)
+              .map(uri -> new GeneralName(GeneralName.uniformResourceIdentifier, uri))
+              .toArray(GeneralName[]::new);
+      certificate.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
+    }
+    return certificate;
+  }
+
+  private static Date day(double fromNow) {
+    return Date.from(Instant.now().plus(Duration.ofSeconds((long) (fromNow * 86_400))));
+  }
+
+  private String signed(X509v3CertificateBuilder certificate) throws Exception {
+    return pem(
+        "CERTIFICATE",
+        certificate
+            .build(new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate()))
+            .getEncoded());
+  }
+
+  private static KeyPair pair(String kind) throws Exception {
+    return KeyPairGenerator.getInstance(kind).generateKeyPair();
+  }
+
+  private static String pem(String kind, byte[] der) {
+    return "-----BEGIN "
+        + kind
+        + "-----\n"
+        + Base64.getMimeEncoder().encodeToString(der)
+        + "\n-----END "
+        + kind
+        + "-----\n";
+  }
+
+  private static void replace(Path file, String text) throws IOException {
+    Files.move(
+        Files.writeString(file.resolveSibling("next"), text), file, StandardCopyOption.ATOMIC_MOVE);
+  }
+}

@@ -1,0 +1,128 @@
+package io.bowline.raft.grpc;
+
+import static io.bowline.raft.grpc.Polling.await;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.StateMachine;
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.client.RaftClientBuilder;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** A group of three on loopback and real files, each of whose machines can be made to throw. */
+final class ThreeNodeCluster implements AutoCloseable {
+  static final GroupId GROUP = GroupId.of("counts");
+
+  final List<RaftHost> hosts = new ArrayList<>();
+  final List<RaftNode<String, Long>> nodes = new ArrayList<>();
+  final List<GrpcTransport> transports = new ArrayList<>();
+  final GrpcClientTransport clients = GrpcClientTransport.plaintext();
+
+  /** The node whose machine throws at the next command. */
+  volatile @Nullable NodeId broken;
+
+  ThreeNodeCluster(Path directory, UnaryOperator<RaftHost.Builder> more) throws RaftException {
+    this(directory, more, (id, transport) -> transport.plaintext());
+  }
+
+  ThreeNodeCluster(
+      Path directory,
+      UnaryOperator<RaftHost.Builder> more,
+      BiFunction<String, GrpcTransport.Builder, GrpcTransport.Builder> wire)
+      throws RaftException {
+    for (String id : List.of("n1", "n2", "n3")) {
+      GrpcTransport transport =
+          wire.apply(id, GrpcTransport.builder().listen("127.0.0.1:0")).build();
+      transports.add(transport);
+      hosts.add(
+          more.apply(
+                  RaftHost.builder()
+                      .cluster(ClusterId.of("test"))
+                      .node(NodeId.of(id))
+                      .transport(transport))
+              .open());
+    }
+    Membership members =
+        Membership.of(
+            hosts.stream()
+                .map(host -> Member.voter(host.node(), host.address()))
+                .toArray(Member[]::new));
+    for (RaftHost host : hosts) {
+      nodes.add(
+          host.group(GROUP, new Machine(host.node()))
+              .commands(Codec.utf8())
+              .replies(Codec.int64())
+              .directory(directory.resolve(host.node().value()))
+              .bootstrap(members));
+    }
+  }
+
+  private final class Machine implements StateMachine<String, Long> {
+    private final WordCount counts = new WordCount();
+    private final NodeId self;
+
+    Machine(NodeId self) {
+      this.self = self;
+    }
+
+    @Override
+    public void apply(CommittedBatch<String, Long> batch) {
+      if (self.equals(broken)) {
+        throw new IllegalStateException("broken");
+      }
+      counts.apply(batch);
+    }
+
+    @Override
+    public Long query(String word) {
+      return counts.query(word);
+    }
+  }
+
+  void serveAdmin() {
+    for (int i = 0; i < hosts.size(); i++) {
+      transports.get(i).serveAdmin(hosts.get(i));
+    }
+  }
+
+  RaftClientBuilder<String, Long> client() {
+    return RaftClient.builder()
+        .group(GROUP)
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .addresses(hosts.stream().map(RaftHost::address).toList())
+        .transport(clients)
+        .timeout(Duration.ofSeconds(60));
+  }
+
+  /** Its place in both lists, once all know it. */
+  int leader() {
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .until(
+            () ->
+                nodes.stream().filter(RaftNode::isLeader).count() == 1
+                    && nodes.stream().allMatch(node -> node.leader() != null));
+    return nodes.indexOf(nodes.stream().filter(RaftNode::isLeader).findFirst().orElseThrow());
+  }
+
+  @Override
+  public void close() {
+    clients.close();
+    hosts.forEach(RaftHost::close);
+  }
+}

@@ -1,0 +1,372 @@
+package io.bowline.raft.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.grpc.ClientConnectionTest.Told;
+import io.bowline.raft.grpc.TestCertificateAuthority.Held;
+import io.bowline.raft.grpc.internal.net.HostPort;
+import io.bowline.raft.grpc.internal.peer.GrpcChannels;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.wire.ConnectionKind;
+import io.bowline.raft.grpc.internal.wire.HelloValidator;
+import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
+import io.bowline.raft.grpc.internal.wire.Packet;
+import io.bowline.raft.grpc.internal.wire.PeerBatchCodec;
+import io.bowline.raft.grpc.internal.wire.RpcMethods;
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.transport.LocalNode;
+import io.grpc.Attributes;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Those who come to a node with TLS and do not belong: none reaches its host, and the node says
+ * why.
+ */
+class UnauthorizedCallerTest {
+  @TempDir Path directory;
+  private final TestCertificateAuthority ours = new TestCertificateAuthority("ours");
+  private final CapturedWarnings ofTls = new CapturedWarnings(Tls.class);
+  private final CapturedWarnings ofTransport = new CapturedWarnings();
+  private final List<AutoCloseable> open = new ArrayList<>(List.of(ofTls, ofTransport));
+
+  UnauthorizedCallerTest() throws Exception {}
+
+  @AfterEach
+  void close() throws Exception {
+    for (AutoCloseable one : open) {
+      one.close();
+    }
+  }
+
+  private Tls tls(String uri) throws Exception {
+    return ours.issue(Files.createTempDirectory(directory, "holder"), "bowline://" + uri).tls();
+  }
+
+  private TestHost node(String id, UnaryOperator<GrpcTransport.Builder> more) throws Exception {
+    GrpcTransport.Builder builder =
+        GrpcTransport.builder().listen("127.0.0.1:0").tls(tls("test/node/" + id));
+    TestHost host =
+        TestHost.start(
+                more.apply(builder), new LocalNode(TestHost.CLUSTER, NodeId.of(id), 1, 1 << 20))
+            .serve();
+    open.add(host);
+    return host;
+  }
+
+  private GrpcClientTransport clients(GrpcClientTransport.Builder builder) {
+    GrpcClientTransport clients = builder.build();
+    open.add(clients);
+    return clients;
+  }
+
+  /** What the client is told, who never gets a hello. */
+  private String refusal(GrpcClientTransport.Builder client, String address) {
+    Told told = new Told();
+    clients(client).connect(address, told);
+    await().until(() -> !told.closed.isEmpty());
+    assertThat(told.opened).isFalse();
+    return told.closed.element();
+  }
+
+  private ClientReply answer(GrpcClientTransport.Builder client, TestHost node, GroupId group) {
+    Told told = new Told();
+    ClientTransport.Connection connection = clients(client).connect(node.transport.address(), told);
+    await().until(() -> told.opened);
+    connection.send(List.of(new ClientRequest.Query(1, group, 1_000_000, Payload.EMPTY)));
+    await().until(() -> !told.replies.isEmpty());
+    return told.replies.element();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ours, -30, -1, bowline://test/client/shop, it has expired",
+    "ours, 1, 30, bowline://test/client/shop, it is not valid yet",
+    "theirs, -1, 30, bowline://test/client/shop, no authority here vouches for it",
+    "ours, -1, 30, bowline://staging/client/shop, this is cluster 'staging'"
+  })
+  void aCertificateThatDoesNotHoldIsRefusedWithItsDates(
+      String issuer, int from, int to, String uri, String why) throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    Held held =
+        (issuer.equals("ours") ? ours : new TestCertificateAuthority(issuer))
+            .issue(directory, "EC", from, to, uri)
+            .trusting(ours);
+
+    String told = refusal(GrpcClientTransport.builder().tls(held.tls()), node.transport.address());
+
+    assertThat(told).containsPattern("valid from 20.* to 20");
+    await().until(() -> !ofTls.of("is refused", "valid from 20", why).isEmpty());
+    assertThat(node.requests).hasValue(0);
+  }
+
+  @Test
+  void aClientTalksToNoNodeOfAnotherAuthority() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    Held wary =
+        ours.issue(directory, "bowline://test/client/shop")
+            .trusting(new TestCertificateAuthority("theirs"));
+
+    assertThat(refusal(GrpcClientTransport.builder().tls(wary.tls()), node.transport.address()))
+        .contains("node 'n1'", "no authority here vouches for it");
+    await()
+        .until(
+            () -> !ofTransport.of("has refused this node", "node 'n1'", "valid from 20").isEmpty());
+  }
+
+  @Test
+  void plaintextAndTlsDoNotMeet() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    TestHost plain = TestHost.start("n2").serve();
+    open.add(plain);
+
+    assertThat(refusal(GrpcClientTransport.builder().plaintext(), node.transport.address()))
+        .contains("is closed");
+    await().until(() -> !ofTransport.of("the other side speaks plaintext").isEmpty());
+    assertThat(
+            refusal(
+                GrpcClientTransport.builder().tls(tls("test/client/shop")),
+                plain.transport.address()))
+        .contains("it speaks plaintext");
+  }
+
+  @Test
+  void messagesSoLargeThatTheirSenderRestsAllArrive() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    GrpcClientTransport client =
+        clients(GrpcClientTransport.builder().tls(tls("test/client/shop")));
+    List<Told> all = List.of(new Told(), new Told(), new Told());
+    List<ClientTransport.Connection> streams =
+        all.stream().map(told -> client.connect(node.transport.address(), told)).toList();
+    await().until(() -> all.stream().allMatch(told -> told.opened));
+    Payload large = Payload.of(new byte[6 << 20]);
+
+    streams.forEach(
+        one -> one.send(List.of(new ClientRequest.Query(1, TestHost.GROUP, 1_000_000, large))));
+
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .failFast(() -> all.stream().anyMatch(told -> !told.closed.isEmpty()))
+        .until(() -> all.stream().noneMatch(told -> told.replies.isEmpty()));
+  }
+
+  @Test
+  void anOlderTlsIsRefused() throws Exception {
+    HostPort at = HostPort.parse("address", node("n1", builder -> builder).transport.address());
+    try (SSLSocket socket =
+        (SSLSocket)
+            tls("test/client/shop")
+                .context()
+                .sslContext()
+                .getSocketFactory()
+                .createSocket(at.host(), at.port())) {
+      socket.setEnabledProtocols(new String[] {"TLSv1.2"});
+
+      assertThatThrownBy(socket::startHandshake).isInstanceOf(IOException.class);
+    }
+  }
+
+  /**
+   * Says hello as n2 on the service of peers, which no transport of ours would with that
+   * certificate.
+   */
+  private String helloAsN2(TestHost node, Tls with) throws Exception {
+    AccessControl gate = new AccessControl(Tls.contextOrNull(with), null, Authorizer.ALL_GROUPS);
+    ManagedChannel channel = GrpcChannels.open(node.transport.address(), 1 << 20, gate);
+    open.add(channel::shutdownNow);
+    ClientCall<OutgoingMessage, byte[]> call =
+        channel.newCall(
+            RpcMethods.dialed(RpcMethods.PEER, ConnectionKind.CONTROL.rpc()), GrpcChannels.OPTIONS);
+    CompletableFuture<String> ended = new CompletableFuture<>();
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            ended.complete(gate.describe(status, false));
+          }
+        },
+        new Metadata());
+    call.request(Integer.MAX_VALUE);
+    LocalNode n2 = new LocalNode(TestHost.CLUSTER, NodeId.of("n2"), 1, 1 << 20);
+    call.sendMessage(
+        PeerBatchCodec.encode(
+            List.of(
+                new Packet.NodeHello(HelloValidator.PROTOCOL, n2, ConnectionKind.CONTROL.code()))));
+    return ended.get(20, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void nobodyIsAPeerButANodeUnderItsOwnId() throws Exception {
+    TestHost node = node("n1", builder -> builder.authenticator(Optional::of));
+    Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
+
+    assertThat(helloAsN2(node, tls("test/node/n3")))
+        .contains("it calls itself n2, and has the certificate of node 'n3'");
+    assertThat(helloAsN2(node, tls("test/client/n2"))).contains("only a node is a peer");
+    assertThat(helloAsN2(node, none)).isEqualTo("UNAUTHENTICATED: refused");
+    assertThat(ofTransport.of("refused a peer")).hasSize(3);
+  }
+
+  @Test
+  void aTokenNamesAClientAndTheAuthorizerKeepsItToItsGroups() throws Exception {
+    TestHost node =
+        node(
+            "n1",
+            builder ->
+                builder
+                    .authenticator(
+                        token -> token.equals("secret") ? Optional.of("shop") : Optional.empty())
+                    .authorizer(
+                        (caller, group) ->
+                            caller.equals(new Caller(Caller.Role.CLIENT, "shop"))
+                                && group.equals(TestHost.GROUP)));
+    Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
+    String address = node.transport.address();
+
+    assertThat(refusal(GrpcClientTransport.builder().tls(none), address))
+        .endsWith("UNAUTHENTICATED: refused");
+    assertThat(refusal(GrpcClientTransport.builder().tls(none).token(() -> "guess"), address))
+        .endsWith("UNAUTHENTICATED: refused");
+    assertThat(ofTransport.of("needs a certificate or a token")).hasSize(1);
+    assertThat(ofTransport.of("its token proves nothing")).hasSize(1);
+    assertThat(
+            answer(
+                    GrpcClientTransport.builder().tls(none).token(() -> "secret"),
+                    node,
+                    GroupId.of("payroll"))
+                .toString())
+        .contains("client 'shop' may not use group 'payroll'");
+    assertThat(
+            answer(GrpcClientTransport.builder().tls(tls("test/client/blog")), node, TestHost.GROUP)
+                .toString())
+        .contains("client 'blog' may not use");
+    assertThat(node.requests).hasValue(0);
+
+    answer(GrpcClientTransport.builder().tls(none).token(() -> "secret"), node, TestHost.GROUP);
+    answer(GrpcClientTransport.builder().tls(tls("test/client/shop")), node, TestHost.GROUP);
+    assertThat(node.requests).hasValue(2);
+  }
+
+  @Test
+  void withoutAnAuthenticatorNobodyGetsInWithoutACertificate() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
+
+    refusal(
+        GrpcClientTransport.builder().tls(none).token(() -> "secret"), node.transport.address());
+
+    assertThat(node.requests).hasValue(0);
+  }
+
+  @Test
+  void whoListensInPlaintextIsToldWhatIsExposed() throws IOException {
+    open.add(TestHost.start("n1", "127.0.0.1:0", TestHost.CLUSTER, 1 << 20));
+    open.add(TestHost.start("n2", "0.0.0.0:0", TestHost.CLUSTER, 1 << 20));
+
+    assertThat(ofTransport.of("node n1", "listens without TLS: each user of this machine"))
+        .hasSize(1);
+    assertThat(ofTransport.of("node n2", "listens without TLS: whoever reaches")).hasSize(1);
+  }
+
+  @Test
+  void plaintextBeyondLoopbackRequiresAnExplicitChoice() {
+    assertThatThrownBy(GrpcTransport.builder().listen("0.0.0.0:0")::build)
+        .hasMessageContaining("plaintext()");
+    try (GrpcClientTransport client = GrpcClientTransport.builder().build()) {
+      assertThat(client.problem("192.0.2.1:4000")).contains("plaintext()");
+    }
+  }
+
+  @Test
+  void anOperatorIsNoClient() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+
+    assertThat(
+            refusal(
+                GrpcClientTransport.builder().tls(tls("test/admin/ann")), node.transport.address()))
+        .contains("the certificate of admin 'ann'", "/client/NAME");
+  }
+
+  @Test
+  @Tag("slow")
+  void aStreamEndsWithItsCertificate() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    Held brief =
+        ours.issue(directory, "EC", -1, 5 / 86_400.0, "bowline://test/client/shop").trusting(ours);
+    Told told = new Told();
+
+    clients(GrpcClientTransport.builder().tls(brief.tls())).connect(node.transport.address(), told);
+
+    await().until(() -> !told.closed.isEmpty());
+    assertThat(told.opened).isTrue();
+    assertThat(told.closed.element()).contains("has expired: dial again");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"secret\n", "secret\r\n", "\0secret", "secreté"})
+  void malformedTokenFailsWithoutBeingSentOrQuoted(String token) throws Exception {
+    TestHost node = node("n1", builder -> builder.authenticator(any -> Optional.empty()));
+    Tls anonymous = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
+
+    assertThat(
+            refusal(
+                GrpcClientTransport.builder().tls(anonymous).token(() -> token),
+                node.transport.address()))
+        .contains("not printable ASCII")
+        .doesNotContain("secret");
+  }
+
+  @Test
+  void bearerSchemeIsCaseInsensitive() throws Exception {
+    AccessControl gate =
+        new AccessControl(tls("test/node/n1").context(), Optional::of, Authorizer.ALL_GROUPS);
+    Metadata headers = new Metadata();
+    headers.put(AccessControl.AUTHORIZATION, "bearer shop");
+
+    assertThat(gate.caller(AccessControl.Door.CLIENT, Attributes.EMPTY, headers))
+        .isEqualTo(new Caller(Caller.Role.CLIENT, "shop"));
+  }
+
+  @Test
+  void leafWithCaFlagConnectsButCannotIssueIdentities() throws Exception {
+    TestHost node = node("n1", builder -> builder);
+    TestCertificateAuthority client =
+        ours.subordinate("shop", -1, 30, "bowline://test/client/shop");
+    Tls own = client.asLeaf(directory.resolve("own")).trusting(ours).tls();
+    Tls issued = client.issue(directory, "bowline://test/node/n2").trusting(ours).tls();
+
+    answer(GrpcClientTransport.builder().tls(own), node, TestHost.GROUP);
+    refusal(GrpcClientTransport.builder().tls(issued), node.transport.address());
+
+    assertThat(node.requests).hasValue(1);
+    assertThat(ofTls.of("CA:TRUE", "client 'shop'")).as("from the client and the node").hasSize(2);
+    assertThat(ofTls.of("is refused", "an issuer carries a Bowline identity")).isNotEmpty();
+  }
+}

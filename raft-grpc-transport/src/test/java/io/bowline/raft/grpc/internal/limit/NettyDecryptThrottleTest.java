@@ -1,0 +1,53 @@
+package io.bowline.raft.grpc.internal.limit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class NettyDecryptThrottleTest {
+  private final List<Long> rests = new ArrayList<>();
+  private boolean hoards;
+  private long now;
+
+  /** Each thing that it reads is the time that it takes. */
+  private final EmbeddedChannel channel =
+      new EmbeddedChannel(
+          new NettyDecryptThrottle(() -> hoards, rests::add, () -> now),
+          new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object nanos) {
+              now += (Long) nanos;
+            }
+          });
+
+  @Test
+  void whoDoesNotHoardNeverRests() {
+    channel.writeInbound(5_000_000L, 5_000_000L);
+
+    assertThat(now).isEqualTo(10_000_000L);
+    assertThat(rests).isEmpty();
+  }
+
+  @Test
+  void whoHoardsRestsSevenTimesAsLongAsHeWasRead() {
+    hoards = true;
+
+    channel.writeInbound(200_000L, 100_000L, 1_000_000L, 100_000L);
+
+    assertThat(rests).containsExactly(2_100_000L, 7_000_000L);
+  }
+
+  @Test
+  void aPauseOfTheProcessIsNotHeldAgainstHim() {
+    hoards = true;
+
+    channel.writeInbound(1_000_000_000L);
+
+    assertThat(rests).containsExactly(20_000_000L);
+  }
+}

@@ -1,0 +1,130 @@
+package io.bowline.raft.grpc.internal.limit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.grpc.Authorizer;
+import io.bowline.raft.grpc.Caller;
+import io.bowline.raft.grpc.TransportBudget;
+import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.SystemScheduler;
+import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.logging.GuardedLogger;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+
+/** Who is read in a room that is over its budget of bytes; the test is the thread of all. */
+class ResourcePoolTest {
+  private static final long MIB = 1 << 20;
+  private static final TransportBudget BUDGET = TransportBudget.defaults();
+
+  private final SystemScheduler timer = new SystemScheduler("closed");
+  private final StreamAdmission admission =
+      new StreamAdmission(
+          BUDGET,
+          new AccessControl(null, null, Authorizer.ALL_GROUPS),
+          new ThrottledWarnings(GuardedLogger.of(ResourcePoolTest.class), () -> 0),
+          timer);
+  private final Queue<Runnable> tasks = new ArrayDeque<>();
+
+  /** A connection with one stream. */
+  private final class Sender implements AcceptedConnection.Wire {
+    private final AcceptedStream stream;
+    private boolean isRead = true;
+    private long sent;
+
+    Sender() throws AccessControl.Refused {
+      AcceptedConnection visit =
+          new AcceptedConnection(admission, admission.origins.admit("127.0.0.1"), this);
+      stream =
+          Objects.requireNonNull(
+              visit.open(admission.clients, new Caller(Caller.Role.CLIENT, "c")));
+      assertThat(stream.greeted()).isTrue();
+    }
+
+    /** Frames, as long as it is read and has sent less. */
+    void sendUpTo(long bytes) {
+      for (; isRead && sent < bytes; sent += 16_384) {
+        stream.received(16_384);
+      }
+    }
+
+    /** So much of what it has sent was a whole message. */
+    void endMessage(long bytes) {
+      stream.received(-bytes);
+      while (!tasks.isEmpty()) {
+        tasks.remove().run();
+      }
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      tasks.add(task);
+    }
+
+    @Override
+    public Runnable schedule(long nanos, Runnable task) {
+      return () -> {};
+    }
+
+    @Override
+    public void reads(boolean on) {
+      isRead = on;
+    }
+
+    @Override
+    public void close() {
+      throw new AssertionError("closed");
+    }
+  }
+
+  private List<Sender> senders(int count) throws AccessControl.Refused {
+    timer.close(); // no sweep: nobody is closed to make room
+    List<Sender> all = new ArrayList<>();
+    while (all.size() < count) {
+      all.add(new Sender());
+    }
+    return all;
+  }
+
+  @Test
+  void theSharesOfTheOthersDoNotStopTheOneWhoseTurnItIs() throws AccessControl.Refused {
+    List<Sender> all = senders(40);
+    long message = 48 * MIB;
+    all.forEach(
+        sender ->
+            sender.sendUpTo(
+                sender == all.get(0) || sender == all.get(1) ? message - MIB : 2 * MIB));
+    assertThat(admission.clients.receivedBytes())
+        .isGreaterThan(BUDGET.bytes() + InputBounds.INBOUND_BYTES);
+
+    for (Sender sender : all) {
+      sender.sendUpTo(message);
+      assertThat(sender.sent).isEqualTo(message);
+      sender.endMessage(message);
+    }
+
+    assertThat(admission.clients.receivedBytes()).isZero();
+    assertThat(admission.clients.lentBytes()).isZero();
+  }
+
+  @Test
+  void thoseWhoPassTheTurnAroundWithShortMessagesAreBoundedInSum() throws AccessControl.Refused {
+    List<Sender> all = senders(40);
+    all.forEach(sender -> sender.sendUpTo(BUDGET.bytes() / 40));
+
+    for (int round = 0; round < 3; round++) {
+      for (Sender sender : all) {
+        sender.sendUpTo(60 * MIB);
+        sender.endMessage(8);
+      }
+    }
+
+    assertThat(admission.clients.receivedBytes())
+        .isBetween(BUDGET.bytes(), BUDGET.bytes() + InputBounds.INBOUND_BYTES + 2 * MIB);
+  }
+}

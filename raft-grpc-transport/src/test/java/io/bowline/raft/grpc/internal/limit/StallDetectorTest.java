@@ -1,0 +1,77 @@
+package io.bowline.raft.grpc.internal.limit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.grpc.internal.limit.ResourcePool.Sample;
+import io.bowline.raft.grpc.internal.limit.ResourcePool.StallDetector;
+import io.bowline.raft.grpc.internal.limit.ResourcePool.State;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class StallDetectorTest {
+  private final StallDetector<Integer> detector = new StallDetector<>();
+  private final Map<Integer, Sample> pool = new HashMap<>();
+
+  private void line(int length) {
+    pool.put(0, new Sample(State.BORROWING, 0));
+    IntStream.range(1, length).forEach(i -> pool.put(i, new Sample(State.PAUSED, 0)));
+  }
+
+  /** Those that so many sweeps close. */
+  private List<Integer> sweep(int times) {
+    List<Integer> closed = new ArrayList<>();
+    for (int i = 0; i < times; i++) {
+      detector.sweep(pool).ifPresent(closed::add);
+      closed.forEach(pool::remove);
+    }
+    return closed;
+  }
+
+  @Test
+  void aLongLineThatMovesLosesNobody() {
+    line(40);
+
+    for (int turn = 0; turn < 40; turn++) {
+      pool.put(turn, new Sample(State.BORROWING, 0));
+      assertThat(sweep(StallDetector.MAX_STALLED_SWEEPS - 1)).isEmpty();
+      pool.put(turn, new Sample(State.WITHIN_SHARE, 1));
+    }
+  }
+
+  @Test
+  void ofALineThatStandsOneGoesWithEachSweep() {
+    line(40);
+
+    assertThat(sweep(StallDetector.MAX_STALLED_SWEEPS)).isEmpty();
+    assertThat(sweep(40)).hasSize(40);
+  }
+
+  @Test
+  void messagesOfOthersDoNotKeepALineThatStands() {
+    line(3);
+
+    for (int mark = 0; mark < StallDetector.MAX_STALLED_SWEEPS + 3; mark++) {
+      pool.put(8, new Sample(State.WITHIN_SHARE, mark));
+      pool.put(9, new Sample(State.NOT_READING, mark));
+      sweep(1);
+    }
+
+    assertThat(pool).containsOnlyKeys(8, 9);
+  }
+
+  @Test
+  void aLineThatMovesDoesNotKeepOneThatReadsNothing() {
+    pool.put(9, new Sample(State.NOT_READING, 0));
+
+    for (int mark = 0; mark <= StallDetector.MAX_STALLED_SWEEPS; mark++) {
+      pool.put(0, new Sample(State.BORROWING, mark));
+      sweep(1);
+    }
+
+    assertThat(pool).containsOnlyKeys(0);
+  }
+}

@@ -1,0 +1,34 @@
+package io.bowline.raft.testkit;
+
+import io.bowline.raft.testkit.linearizability.Model;
+import io.bowline.raft.testkit.service.Request;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** A model of one value: see {@link ServiceUnderTest#explainedBy}. */
+record SingleValueModel<S, C, R>(
+    S initial,
+    BiFunction<? super S, ? super C, ? extends S> change,
+    ServiceUnderTest.Answer<? super S, ? super C, ? extends R> answer)
+    implements Model<S, Request<C>, R> {
+  @Override
+  public boolean isRead(Request<C> request) {
+    return request.query();
+  }
+
+  @Override
+  public @Nullable S step(S state, Request<C> request, @Nullable R output) {
+    S after = after(state, request);
+    boolean possible = output == null || output.equals(answer.of(state, after, request.value()));
+    return possible ? after : null;
+  }
+
+  @Override
+  public R expected(S state, Request<C> request) {
+    return answer.of(state, after(state, request), request.value());
+  }
+
+  private S after(S state, Request<C> request) {
+    return request.query() ? state : change.apply(state, request.value());
+  }
+}

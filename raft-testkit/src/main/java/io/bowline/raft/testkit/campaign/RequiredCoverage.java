@@ -1,0 +1,68 @@
+package io.bowline.raft.testkit.campaign;
+
+import io.bowline.raft.testkit.RunPlan;
+import io.bowline.raft.testkit.checks.coverage.CallCoverage;
+import io.bowline.raft.testkit.checks.coverage.ElectionCoverage;
+import io.bowline.raft.testkit.checks.coverage.LeadershipTransferCoverage;
+import io.bowline.raft.testkit.checks.coverage.LogCoverage;
+import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
+import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
+import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
+import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
+import io.bowline.raft.testkit.cluster.NodeCoverage;
+import io.bowline.raft.testkit.disk.DiskCoverage;
+import io.bowline.raft.testkit.faults.FaultMark;
+import io.bowline.raft.testkit.groups.MultiGroupCoverage;
+import io.bowline.raft.testkit.network.LimitCoverage;
+import io.bowline.raft.testkit.network.NetworkCoverage;
+import io.bowline.raft.testkit.service.ForeignMark;
+import io.bowline.raft.testkit.simulation.Mark;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** Which rare events a campaign must have seen; docs/testing/campaigns.md says why. */
+final class RequiredCoverage {
+  private static final List<Mark> ALL =
+      Stream.<Mark[]>of(
+              DiskCoverage.values(),
+              NetworkCoverage.values(),
+              ForeignMark.values(),
+              ElectionCoverage.values(),
+              ReplicationCoverage.values(),
+              LogCoverage.values(),
+              SnapshotCoverage.values(),
+              CallCoverage.values(),
+              LimitCoverage.values(),
+              NodeCoverage.values(),
+              MembershipCoverage.values(),
+              ReadCoverage.values(),
+              LeadershipTransferCoverage.values(),
+              FaultMark.values(),
+              MultiGroupCoverage.values())
+          .flatMap(Stream::of)
+          .toList();
+
+  private RequiredCoverage() {}
+
+  /**
+   * The events that a campaign of at least 2,000 runs of such a plan must have seen: those whose
+   * faults are switched on. A plan with a given schedule, and one with fewer than three nodes,
+   * demands none.
+   */
+  static SortedSet<String> of(RunPlan plan) {
+    SortedSet<String> names = new TreeSet<>();
+    boolean small = plan.nodes() == 1 || plan.nodes() == 2;
+    for (Mark mark : ALL) {
+      boolean isLeftOut = mark instanceof MultiGroupCoverage && plan.nodes() != 0;
+      if (!small
+          && !isLeftOut
+          && plan.schedule() == null
+          && plan.areas().containsAll(mark.needs())) {
+        names.add(mark.text());
+      }
+    }
+    return names;
+  }
+}

@@ -1,0 +1,99 @@
+package io.bowline.raft.testkit.checks;
+
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
+import io.bowline.raft.testkit.checks.model.LogTermModel;
+import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
+import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.simulation.Names;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Holds each first report of a commit against the disks of the voters (§5.4.2, §6). */
+final class CommitQuorumChecks {
+  private final ProtocolChecks protocol;
+  private final int nodes;
+
+  CommitQuorumChecks(ProtocolChecks protocol, int nodes) {
+    this.protocol = protocol;
+    this.nodes = nodes;
+  }
+
+  private LogTermModel log(int slot) {
+    return protocol.node(slot).durable().log();
+  }
+
+  /**
+   * That entry is on a majority of the voters that the last membership up to it leads to, and each
+   * joint one that is committed with it on a majority of both its sides. Later memberships say
+   * nothing: their leader may have appended them between counting and telling.
+   *
+   * @return a log that holds it
+   */
+  LogTermModel requireQuorum(int slot, long term, long index) {
+    for (int other = 0; other < nodes; other++) {
+      LogTermModel sample = log(other);
+      if (sample.holds(index, term) && !protocol.isSpoilt(other) && isOnQuorum(sample, index)) {
+        return sample;
+      }
+    }
+    List<LogTermModel> all = IntStream.range(0, nodes).mapToObj(this::log).toList();
+    throw protocol.fail(
+        "COMMITTED_ON_QUORUM",
+        slot,
+        "commits "
+            + index
+            + " in term "
+            + term
+            + ", the disks hold "
+            + all
+            + " under "
+            + protocol.node(slot).effective());
+  }
+
+  private boolean isOnQuorum(LogTermModel sample, long index) {
+    DiskCorruptionBudget budget = protocol.budget();
+    for (MembershipAt at : protocol.members().in(sample, protocol.commitIndex(), index)) {
+      for (List<Member> voters : ReferenceQuorum.sides(at.membership())) {
+        if (!budget.isOnQuorum(voters, sample, at.id().index())) {
+          return false;
+        }
+      }
+    }
+    Membership inForce = protocol.members().inForce(sample, index);
+    return inForce != null && budget.isOnQuorum(ReferenceQuorum.incoming(inForce), sample, index);
+  }
+
+  /** The log is committed to its end by that node, and was before to that index. */
+  void marks(int slot, long term, long before) {
+    Marks marks = protocol.marks();
+    LogTermModel committed = protocol.committed();
+    Membership now = protocol.members().committed();
+    List<Member> voters = now == null ? List.of() : ReferenceQuorum.incoming(now);
+    int holders =
+        ReferenceQuorum.count(
+            voters, voter -> log(Names.slot(voter.id())).holds(committed.last(), term));
+    marks.hit(ReplicationCoverage.COMMITTED);
+    marks.hitIf(committed.last() - before >= 32, ReplicationCoverage.COMMITTED_MANY);
+    marks.hitIf(committed.termAt(before + 1) < term, ReplicationCoverage.COMMITTED_OLDER_TERM);
+    boolean twoTerms =
+        committed.termAt(before + 1) < committed.termAt(Math.max(1, committed.last() - 1))
+            && committed.termAt(committed.last() - 1) < term;
+    marks.hitIf(twoTerms, ReplicationCoverage.COMMITTED_TWO_OLDER_TERMS);
+    marks.hitIf(
+        voters.size() > 2 && holders == voters.size() / 2 + 1,
+        ReplicationCoverage.COMMITTED_BY_BARE_QUORUM);
+    marks.hitIf(holders == voters.size(), ReplicationCoverage.COMMITTED_BY_ALL);
+    boolean own = log(slot).holds(committed.last(), term);
+    marks.hitIf(!own, ReplicationCoverage.COMMITTED_WITHOUT_LEADERS_DISK);
+    marks.hitIf(marks.newestTerm > term, ReplicationCoverage.COMMITTED_BY_OLD_LEADER);
+    marks.hitIf(marks.cutsOfAll > 0, ReplicationCoverage.COMMITTED_AFTER_POWER_CUT_OF_ALL);
+    for (int other = 0; other < nodes; other++) {
+      marks.hitIf(protocol.node(other).isDown(), ReplicationCoverage.COMMITTED_WITH_NODE_DOWN);
+      marks.hitIf(
+          protocol.promises().isPaused(other), ReplicationCoverage.COMMITTED_WITH_NODE_PAUSED);
+    }
+  }
+}

@@ -1,0 +1,196 @@
+package io.bowline.raft.testkit.checks;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.nio.Buffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures from outside how much the objects of the library hold: a walk from some roots over the
+ * fields of all that can be reached, which sums the sizes of lists, maps, queues, arrays and
+ * buffers by the class and the field that own them. A field that is added tomorrow is in it without
+ * a word.
+ */
+public final class HeapWalker {
+  private static final String LIBRARY = "io.bowline.raft.";
+  private static final String TESTKIT = "io.bowline.raft.testkit.";
+  private static final String NOUNS = "io.bowline.raft.model.";
+
+  /** A field that may hold something, and its name with that of its class. */
+  private record Holder(Field field, String name) {}
+
+  /**
+   * The fields that count in the objects of a class.
+   *
+   * @param isValue a noun, a record or a lambda: what it holds belongs to the field that holds it
+   */
+  private record Shape(String name, boolean isValue, List<Holder> holders, List<Holder> numbers) {}
+
+  private static final ClassValue<Shape> SHAPES =
+      new ClassValue<>() {
+        @Override
+        protected Shape computeValue(Class<?> type) {
+          return shapeOf(type);
+        }
+      };
+
+  /** An object, and the field that holds it, directly or in a value. */
+  private record Found(Object object, String owner, boolean inValue) {}
+
+  private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final ArrayDeque<Found> toVisit = new ArrayDeque<>();
+  private final SortedMap<String, Long> elements = new TreeMap<>();
+  private final SortedMap<String, Long> bytes = new TreeMap<>();
+  private final SortedMap<String, Long> counters = new TreeMap<>();
+  private final SortedMap<String, Long> numbers = new TreeMap<>();
+
+  private HeapWalker() {}
+
+  /** Of all that can be reached from there. */
+  public static HeapWalker of(Object root) {
+    HeapWalker found = new HeapWalker();
+    found.meet(root, "root", false);
+    for (Found next = found.toVisit.poll(); next != null; next = found.toVisit.poll()) {
+      found.visit(next);
+    }
+    return found;
+  }
+
+  /**
+   * How many elements collections and arrays have, by {@code Class.field}; and by {@code Class}
+   * alone how many objects there are, for some lists consist of links.
+   */
+  SortedMap<String, Long> elements() {
+    return elements;
+  }
+
+  /** How many bytes arrays and buffers have, by {@code Class.field}. */
+  SortedMap<String, Long> bytes() {
+    return bytes;
+  }
+
+  /** What atomic numbers say, by {@code Class.field}: most of them count what waits. */
+  SortedMap<String, Long> counters() {
+    return counters;
+  }
+
+  /** The largest of each other number, by {@code Class.field}. */
+  public SortedMap<String, Long> numbers() {
+    return numbers;
+  }
+
+  private static boolean isOurs(Class<?> type) {
+    return type.getName().startsWith(LIBRARY) && !type.getName().startsWith(TESTKIT);
+  }
+
+  private static Shape shapeOf(Class<?> type) {
+    List<Holder> holders = new ArrayList<>();
+    List<Holder> numbers = new ArrayList<>();
+    for (Class<?> c = type; c != null && isOurs(c); c = c.getSuperclass()) {
+      for (Field field : c.getDeclaredFields()) {
+        Class<?> held = field.getType();
+        boolean isNumber = held == long.class || held == int.class;
+        if (!Modifier.isStatic(field.getModifiers()) && (isNumber || !held.isPrimitive())) {
+          field.setAccessible(true);
+          Holder holder = new Holder(field, nameOf(c) + '.' + field.getName());
+          (isNumber ? numbers : holders).add(holder);
+        }
+      }
+    }
+    boolean isValue = type.isRecord() || type.isHidden() || type.getName().startsWith(NOUNS);
+    return new Shape(nameOf(type), isValue, holders, isValue ? List.of() : numbers);
+  }
+
+  private static String nameOf(Class<?> type) {
+    return type.getName().substring(type.getPackageName().length() + 1);
+  }
+
+  private void meet(@Nullable Object object, String owner, boolean inValue) {
+    if (object != null && !(object instanceof String) && seen.add(object)) {
+      toVisit.add(new Found(object, owner, inValue));
+    }
+  }
+
+  private void visit(Found found) {
+    Object object = found.object();
+    if (isOurs(object.getClass())) {
+      visitFields(object, SHAPES.get(object.getClass()), found.owner());
+    } else {
+      visitContents(object, found.owner(), found.inValue());
+    }
+  }
+
+  private void visitFields(Object object, Shape shape, String owner) {
+    try {
+      for (Holder holder : shape.holders()) {
+        meet(holder.field().get(object), shape.isValue() ? owner : holder.name(), shape.isValue());
+      }
+      for (Holder holder : shape.numbers()) {
+        numbers.merge(holder.name(), holder.field().getLong(object), Math::max);
+      }
+    } catch (IllegalAccessException e) {
+      throw new AssertionError("accessible since it was found: " + shape.name(), e);
+    }
+    if (!shape.isValue()) {
+      elements.merge(shape.name(), 1L, Long::sum);
+    }
+  }
+
+  private void visitContents(Object object, String owner, boolean inValue) {
+    if (object instanceof Collection<?> collection) {
+      holds(owner, inValue, collection.size());
+      collection.forEach(element -> meet(element, owner, inValue));
+    } else if (object instanceof Map<?, ?> map) {
+      holds(owner, inValue, map.size());
+      map.forEach(
+          (key, value) -> {
+            meet(key, owner, inValue);
+            meet(value, owner, inValue);
+          });
+    } else if (object instanceof Object[] array) {
+      int filled = 0;
+      for (Object element : array) {
+        filled += element == null ? 0 : 1;
+        meet(element, owner, inValue);
+      }
+      holds(owner, inValue, filled);
+    } else if (object instanceof AtomicReference<?> reference) {
+      meet(reference.get(), owner, inValue);
+    } else if (object instanceof AtomicInteger || object instanceof AtomicLong) {
+      counters.merge(owner, ((Number) object).longValue(), Math::max);
+    } else {
+      bytes.merge(owner, bytesOf(object), Long::sum);
+    }
+  }
+
+  /** A value never changes, and its lists do not grow. */
+  private void holds(String owner, boolean inValue, int size) {
+    if (!inValue) {
+      elements.merge(owner, (long) size, Long::sum);
+    }
+  }
+
+  private static long bytesOf(Object object) {
+    if (object instanceof byte[] array) {
+      return array.length;
+    } else if (object instanceof long[] array) {
+      return (long) array.length * Long.BYTES;
+    } else if (object instanceof int[] array) {
+      return (long) array.length * Integer.BYTES;
+    }
+    return object instanceof Buffer buffer && buffer.isDirect() ? buffer.capacity() : 0;
+  }
+}

@@ -1,0 +1,86 @@
+package io.bowline.raft.testkit.checks;
+
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Frame;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.SessionModel;
+import io.bowline.raft.testkit.simulation.LongTable;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One entry for each (index, term) that was ever sent or written, with the term of the one before
+ * it: by induction two logs that share one entry share all before it (§5.3).
+ */
+final class LogMatchingChecks {
+  private final Simulation simulation;
+  private final LongTable entries = new LongTable();
+
+  /** Of the frame at each index; of the largest, where several terms have had one. */
+  private int[] frameBytes = new int[0];
+
+  private @Nullable SessionModel sessions;
+  private @Nullable MemberIncarnations members;
+
+  LogMatchingChecks(Simulation simulation) {
+    this.simulation = simulation;
+  }
+
+  /** Each new entry is told to it. */
+  void tell(SessionModel model) {
+    sessions = model;
+  }
+
+  /** Each new membership is told to them. */
+  void tell(MemberIncarnations named) {
+    members = named;
+  }
+
+  /** Of the frames behind the one index, up to the other. */
+  long bytesBetween(long behind, long last) {
+    long bytes = 0;
+    for (long index = behind + 1; index <= last && index < frameBytes.length; index++) {
+      bytes += frameBytes[(int) index];
+    }
+    return bytes;
+  }
+
+  private void noteSize(int index, int payloadBytes) {
+    if (index >= frameBytes.length) {
+      frameBytes = Arrays.copyOf(frameBytes, 2 * index + 1);
+    }
+    frameBytes[index] = Math.max(frameBytes[index], Frame.HEADER_BYTES + payloadBytes);
+  }
+
+  /** How many entries there ever were. */
+  int size() {
+    return entries.size();
+  }
+
+  void entry(EntryBatch.Cursor cursor, long prevTerm) {
+    long id = Prng.mix(cursor.index() * 0x9e3779b97f4a7c15L + cursor.term()) | 1;
+    long content = simulation.checksum(cursor.payload());
+    content = Prng.mix(content + cursor.time() * 31 + cursor.type().code());
+    content = Prng.mix(content + prevTerm) | 1;
+    long known = entries.putIfAbsent(id, content);
+    if (known != 0 && known != content) {
+      throw simulation.failure(
+          "LOG_MATCHING", "two entries are " + cursor.index() + "@" + cursor.term());
+    }
+    if (known == 0) {
+      noteSize((int) cursor.index(), cursor.payload().remaining());
+    }
+    if (known == 0 && sessions != null) {
+      sessions.written(cursor);
+    }
+    if (known == 0 && members != null && cursor.type() == EntryType.MEMBERSHIP) {
+      members.written(
+          new EntryId(cursor.index(), cursor.term()), Membership.decode(cursor.payload()));
+    }
+  }
+}

@@ -1,0 +1,208 @@
+package io.bowline.raft.testkit.checks;
+
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.MembershipOutcome.Conflict;
+import io.bowline.raft.model.MembershipOutcome.Done;
+import io.bowline.raft.model.MembershipOutcome.Refused;
+import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
+import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.MembershipTransitionRules;
+import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Holds each membership entry against the one before it and against what operators have asked for,
+ * and each outcome of a wish against the entries.
+ */
+public final class MembershipChangeChecks {
+  private final Simulation simulation;
+  private final ProtocolChecks protocol;
+  private final MemberIncarnations members;
+  private final VoterReadinessChecks readiness;
+  private final List<RequestedMembershipChange> wishes = new ArrayList<>();
+
+  /** The wishes of which each entry may be a step. */
+  private final Map<EntryId, List<RequestedMembershipChange>> steps = new HashMap<>();
+
+  private boolean knowsAllWishes;
+
+  /** From now on it sees each new entry. */
+  public MembershipChangeChecks(
+      Simulation simulation,
+      ProtocolChecks protocol,
+      LeaderStepDownChecks contact,
+      ConfiguredNodeLimits[] settings) {
+    this.simulation = simulation;
+    this.protocol = protocol;
+    this.members = protocol.members();
+    this.readiness = new VoterReadinessChecks(simulation, protocol, contact, settings);
+    members.watch(this::appended);
+  }
+
+  /** Nobody asks a node for a change without saying so here. */
+  public void knowsAllWishes() {
+    knowsAllWishes = true;
+  }
+
+  /** An operator has that wish. */
+  public void asked(RequestedMembershipChange wish) {
+    wishes.add(wish);
+    protocol.foundings().invited(wish.newcomers());
+  }
+
+  /** Now and then: what is committed by now, a learner must have a little later. */
+  public void census() {
+    readiness.census();
+  }
+
+  private void appended(MembershipAt entry) {
+    int leader = protocol.elections().leaderOf(entry.id().term());
+    if (leader < 0) {
+      throw simulation.failure("CHANGE_IN_OWN_TERM", "nobody has led the term of " + entry);
+    }
+    List<MembershipAt> chain = members.before(entry.id(), protocol.node(leader).log());
+    List<Membership> earlier = new ArrayList<>();
+    earlier.add(Objects.requireNonNull(members.founding(), "entries come behind the founding"));
+    chain.forEach(at -> earlier.add(at.membership()));
+    Membership before = earlier.get(earlier.size() - 1);
+    String wrong = MembershipTransitionRules.wrong(earlier, entry.id().index(), entry.membership());
+    if (wrong != null) {
+      throw simulation.failure("LEGAL_CHANGE", wrong + ": " + entry + " behind " + before);
+    }
+    if (before.isJoint()) {
+      EntryId joint = chain.get(chain.size() - 1).id();
+      steps.put(entry.id(), steps.getOrDefault(joint, List.of()));
+      simulation
+          .marks()
+          .hitIf(joint.term() < entry.id().term(), MembershipCoverage.JOINT_ENDED_BY_NEXT_LEADER);
+    } else if (knowsAllWishes && differs(before, entry.membership())) {
+      requireWish(chain, before, entry);
+    }
+    marks(entry);
+  }
+
+  private static boolean differs(Membership before, Membership after) {
+    return !before.members().equals(after.members())
+        || !RequestedMembershipChange.hasBounds(before.settings(), after.settings());
+  }
+
+  private void requireWish(List<MembershipAt> chain, Membership before, MembershipAt entry) {
+    int leader = protocol.elections().leaderOf(entry.id().term());
+    List<RequestedMembershipChange> meant =
+        wishes.stream()
+            .filter(wish -> wish.mayBeDoneBy(leader) && wish.explains(before, entry.membership()))
+            .toList();
+    if (meant.isEmpty()) {
+      throw simulation.failure(
+          "CHANGE_IS_WISHED", "nobody waits for " + entry + " behind " + before);
+    }
+    List<RequestedMembershipChange> current =
+        meant.stream().filter(wish -> isCurrent(wish, chain)).toList();
+    if (current.isEmpty()) {
+      throw simulation.failure(
+          "COMPARE_AND_SET",
+          entry + " is appended for " + meant + ", which has not read " + before);
+    }
+    steps.put(entry.id(), current);
+    if (current.size() == 1 && entry.membership().isJoint()) {
+      current.get(0).decided();
+    }
+    if (entry.membership().isJoint()
+        && current.stream().noneMatch(RequestedMembershipChange::isForced)) {
+      long askedAt =
+          current.stream().mapToLong(RequestedMembershipChange::askedAt).min().orElseThrow();
+      readiness.require(leader, askedAt, entry);
+    }
+  }
+
+  /** Whether nobody else has changed anything since the index that it has read. */
+  private boolean isCurrent(RequestedMembershipChange wish, List<MembershipAt> chain) {
+    return wish.readIndex() < 0
+        || chain.stream()
+            .filter(at -> at.id().index() > wish.readIndex())
+            .map(at -> steps.get(at.id()))
+            .allMatch(of -> of == null || of.stream().anyMatch(wish::isLike));
+  }
+
+  private void marks(MembershipAt entry) {
+    Membership founding = Objects.requireNonNull(members.founding());
+    boolean noneIsLeft =
+        founding.members().stream()
+            .allMatch(
+                founder -> MembershipTransitionRules.same(entry.membership(), founder) == null);
+    simulation.marks().hitIf(noneIsLeft, MembershipCoverage.NO_FOUNDER_LEFT);
+  }
+
+  /** A node has told an operator so. */
+  public void told(RequestedMembershipChange wish, MembershipOutcome outcome) {
+    if (outcome instanceof Done done) {
+      requireDone(wish, done);
+    } else if (outcome instanceof Conflict conflict) {
+      requireConflict(wish, conflict);
+    } else if (outcome instanceof Refused && wish.isDecidedAtOnce()) {
+      throw simulation.failure(
+          "REFUSAL_IS_TRUE", wish + " is in the log, and is answered by " + outcome);
+    }
+  }
+
+  /** A node says that this one is committed. */
+  public void requireCommitted(Done done) {
+    if (members.history().stream()
+        .noneMatch(
+            one -> one.index() == done.index() && one.membership().equals(done.membership()))) {
+      throw simulation.failure("DONE_IS_TRUE", done + " is not committed");
+    }
+  }
+
+  private void requireDone(RequestedMembershipChange wish, Done done) {
+    requireCommitted(done);
+    if (!wish.isTrueOf(done.membership())) {
+      throw simulation.failure("DONE_IS_TRUE", wish + " is answered by " + done);
+    }
+  }
+
+  private void requireConflict(RequestedMembershipChange wish, Conflict conflict) {
+    List<MembershipAt> since = members.all(Math.max(0, wish.readIndex()), conflict.index());
+    boolean isWritten =
+        since.stream()
+            .anyMatch(
+                at ->
+                    at.id().index() == conflict.index()
+                        && at.membership().equals(conflict.membership()));
+    boolean areItsOwn =
+        since.stream().allMatch(at -> isOnlyOf(wish, steps.getOrDefault(at.id(), List.of())));
+    if (!isWritten || (knowsAllWishes && areItsOwn)) {
+      throw simulation.failure("CONFLICT_IS_TRUE", wish + " is answered by " + conflict);
+    }
+  }
+
+  private static boolean isOnlyOf(
+      RequestedMembershipChange wish, List<RequestedMembershipChange> meant) {
+    return !meant.isEmpty()
+        && meant.stream()
+            .allMatch(other -> wish.isLike(other) && other.readIndex() == wish.readIndex());
+  }
+
+  /** That node says that the entry at that index has removed it. */
+  public void removed(int slot, long index) {
+    long truth = protocol.foundings().removedAt(slot);
+    if (truth == 0 || truth != index) {
+      throw protocol.fail(
+          "REMOVED_BY_PROOF",
+          slot,
+          "says that it was removed at "
+              + index
+              + (truth == 0 ? ", and nothing that is committed says so" : ", it was at " + truth));
+    }
+    simulation.marks().hit(MembershipCoverage.TOLD_OF_REMOVAL);
+  }
+}

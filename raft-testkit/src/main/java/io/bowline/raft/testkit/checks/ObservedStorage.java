@@ -1,0 +1,209 @@
+package io.bowline.raft.testkit.checks;
+
+import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.RaftStorage.RoomListener;
+import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** The segmented storage as it ships, and beside it who looks on at what it is asked for. */
+public final class ObservedStorage implements RaftStorage {
+  private final RaftStorage storage;
+  private final StorageChecks checks;
+
+  private ObservedStorage(RaftStorage storage, StorageChecks checks) {
+    this.storage = storage;
+    this.checks = checks;
+  }
+
+  /** The same of a place that is not open yet. */
+  public static StorageProvider provider(StorageProvider place, StorageChecks checks) {
+    return new StorageProvider() {
+      /** It stands in the log, and so in the trace. */
+      @Override
+      public String toString() {
+        return "its simulated disk";
+      }
+
+      @Override
+      public boolean exists() throws StorageException {
+        return place.exists();
+      }
+
+      @Override
+      public Identity owner() throws StorageException {
+        return place.owner();
+      }
+
+      @Override
+      public RaftStorage bootstrap(
+          ClusterId cluster, GroupId group, NodeId node, Membership initial, RandomGenerator random)
+          throws StorageException {
+        return opened(place.bootstrap(cluster, group, node, initial, random));
+      }
+
+      @Override
+      public RaftStorage join(
+          ClusterId cluster, GroupId group, NodeId node, Membership self, RandomGenerator random)
+          throws StorageException {
+        return opened(place.join(cluster, group, node, self, random));
+      }
+
+      @Override
+      public RaftStorage resume(
+          ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
+          throws StorageException {
+        return opened(place.resume(cluster, group, node, random));
+      }
+
+      private RaftStorage opened(RaftStorage storage) {
+        checks.opened(storage);
+        return new ObservedStorage(storage, checks);
+      }
+    };
+  }
+
+  @Override
+  public Identity identity() {
+    return storage.identity();
+  }
+
+  @Override
+  public void saveFounding(Founding next) throws StorageException {
+    checks.aside(() -> storage.saveFounding(next));
+    checks.founded(next);
+  }
+
+  @Override
+  public Map<Incarnation, StartPair> remembered() {
+    return storage.remembered();
+  }
+
+  @Override
+  public @Nullable StartPair sharedBootId(Incarnation peer) {
+    return storage.sharedBootId(peer);
+  }
+
+  @Override
+  public @Nullable Incarnation remember(
+      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+    @Nullable Incarnation[] forgotten = new Incarnation[1];
+    checks.aside(() -> forgotten[0] = storage.remember(of, pair, isMember));
+    StartPair newest = storage.remembered().get(of);
+    checks.remembers(of, newest == null ? pair : newest);
+    return forgotten[0];
+  }
+
+  @Override
+  public void fence(String why) throws StorageException {
+    checks.aside(() -> storage.fence(why));
+    checks.fenced();
+  }
+
+  @Override
+  public Ballot ballot() {
+    return storage.ballot();
+  }
+
+  @Override
+  public LogShape log() {
+    return storage.log();
+  }
+
+  @Override
+  public RecoveryReport report() {
+    return storage.report();
+  }
+
+  @Override
+  public void saveBallot(Ballot ballot, Completion done) {
+    storage.saveBallot(ballot, checks.savesBallot(ballot, done));
+  }
+
+  @Override
+  public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
+    Completion told = checks.appends(batches, commitIndex, done);
+    checks.writes().lacksRoom(() -> storage.append(batches, commitIndex, told));
+  }
+
+  @Override
+  public void idle(Completion done) {
+    storage.idle(checks.syncs(done));
+  }
+
+  @Override
+  public void onRoom(RoomListener listener) {
+    storage.onRoom(checks.writes().hearsOfRoom(listener));
+  }
+
+  @Override
+  public void seekRoom() {
+    storage.seekRoom();
+  }
+
+  @Override
+  public void waitNoLonger() {
+    storage.waitNoLonger();
+  }
+
+  @Override
+  public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
+    checks.hints().readsBack();
+    return storage.read(firstIndex, maxBytes);
+  }
+
+  @Override
+  public @Nullable SnapshotFiles snapshots() {
+    return storage.snapshots();
+  }
+
+  @Override
+  public void compact(long upTo) {
+    checks.compacts(storage, upTo);
+  }
+
+  @Override
+  public boolean onlyHandsOver() {
+    return storage.onlyHandsOver();
+  }
+
+  @Override
+  public long logBytes() {
+    return storage.logBytes();
+  }
+
+  @Override
+  public long beginsBehind() {
+    return storage.beginsBehind();
+  }
+
+  @Override
+  public void beginBehind(SnapshotMeta snapshot, Completion done) {
+    storage.beginBehind(snapshot, checks.installs(snapshot, done));
+  }
+
+  @Override
+  public void close() {
+    checks.closes();
+    storage.close();
+  }
+}

@@ -1,0 +1,142 @@
+package io.bowline.raft.testkit.checks;
+
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
+import io.bowline.raft.testkit.network.SimulatedNetwork;
+import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that the unanswered entries from a leader to one peer are bounded, in bytes and in
+ * messages, as far as it can be seen on the wire (I16).
+ */
+public final class SendWindowChecks implements SimulatedNetwork.Observer {
+  /** From one leader to one peer, in one replication. */
+  private static final class Window {
+    /** Last index and bytes of each message. */
+    private final ArrayDeque<long[]> sent = new ArrayDeque<>();
+
+    private long term;
+    private int replication;
+    private long bytes;
+
+    /** The highest index that an answer has matched; the leader may still have to take it. */
+    private long matched;
+
+    void clear() {
+      sent.clear();
+      bytes = 0;
+    }
+  }
+
+  private final Simulation simulation;
+  private final ConfiguredNodeLimits[] settings;
+  private final @Nullable Window[][] windows;
+
+  public SendWindowChecks(Simulation simulation, ConfiguredNodeLimits[] settings) {
+    this.simulation = simulation;
+    this.settings = settings;
+    this.windows = new Window[settings.length][settings.length];
+  }
+
+  private Window window(int leader, int peer) {
+    Window window = windows[leader][peer];
+    if (window == null) {
+      window = new Window();
+      windows[leader][peer] = window;
+    }
+    return window;
+  }
+
+  @Override
+  public void sent(int from, int to, Message message) {
+    if (message instanceof Message.AppendEntries append) {
+      sent(from, to, append);
+    }
+  }
+
+  private void sent(int from, int to, Message.AppendEntries append) {
+    Window window = window(from, to);
+    EntryBatch entries = append.entries();
+    long[] newest = window.sent.peekLast();
+    boolean another = window.term != append.term() || window.replication != append.replication();
+    if (!another
+        && entries.isEmpty()
+        && newest != null
+        && newest[1] > 0
+        && append.prev().index() == newest[0]) {
+      simulation.marks().hit(ReplicationCoverage.WINDOW_DOUBTED);
+      return; // it asks whether the window has arrived, which stays on its way
+    }
+    boolean again = newest != null && append.prev().index() < newest[0];
+    boolean probed = newest != null && newest[1] == 0; // nothing follows a probe that waits
+    if (another || again || probed || entries.isEmpty()) { // what was in flight counts as lost
+      window.clear();
+    }
+    if (another) {
+      window.term = append.term();
+      window.replication = append.replication();
+      window.matched = 0;
+    }
+    ConfiguredNodeLimits bounds = settings[from];
+    if (window.bytes >= bounds.maxInflightBytes()
+        || window.sent.size() >= bounds.maxInflightMessages()) {
+      throw simulation.failure(
+          "WINDOW_BOUND",
+          Names.id(from)
+              + " sends more to "
+              + Names.id(to)
+              + " with "
+              + window.bytes
+              + " bytes in "
+              + window.sent.size()
+              + " messages in flight: "
+              + append);
+    }
+    long last = entries.isEmpty() ? append.prev().index() : entries.lastIndex();
+    if (entries.isEmpty() || last > window.matched) {
+      window.sent.add(new long[] {last, entries.byteLength()});
+      window.bytes += entries.byteLength();
+      marks(window, bounds);
+    }
+  }
+
+  private void marks(Window window, ConfiguredNodeLimits bounds) {
+    Marks marks = simulation.marks();
+    marks.hitIf(
+        window.bytes >= bounds.maxInflightBytes(), ReplicationCoverage.LIMIT_INFLIGHT_BYTES);
+    boolean many = window.sent.size() >= bounds.maxInflightMessages();
+    marks.hitIf(many, ReplicationCoverage.LIMIT_INFLIGHT_MESSAGES);
+    marks.hitIf(
+        window.bytes > bounds.segmentBytes(), ReplicationCoverage.SEGMENT_SMALLER_THAN_WINDOW);
+  }
+
+  @Override
+  public void received(int from, int to, boolean fromTheDead, Message message) {
+    if (message instanceof Message.AppendReply reply) {
+      answered(window(to, from), reply);
+    }
+  }
+
+  private static void answered(Window window, Message.AppendReply reply) {
+    if (reply.term() != window.term || reply.replication() != window.replication) {
+      return;
+    }
+    if (!reply.matched()) {
+      window.clear();
+      return;
+    }
+    window.matched = Math.max(window.matched, reply.matchIndex());
+    for (long[] oldest = window.sent.peek();
+        oldest != null && oldest[0] <= reply.matchIndex();
+        oldest = window.sent.peek()) {
+      window.sent.remove();
+      window.bytes -= oldest[1];
+    }
+  }
+}

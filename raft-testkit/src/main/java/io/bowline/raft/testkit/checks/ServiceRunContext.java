@@ -1,0 +1,159 @@
+package io.bowline.raft.testkit.checks;
+
+import io.bowline.raft.DurableState;
+import io.bowline.raft.Snapshottable;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.testkit.checks.model.ReferenceLog;
+import io.bowline.raft.testkit.linearizability.Model;
+import io.bowline.raft.testkit.service.ClientCall;
+import io.bowline.raft.testkit.service.Ledger;
+import io.bowline.raft.testkit.service.Replica;
+import io.bowline.raft.testkit.service.Request;
+import io.bowline.raft.testkit.service.SerialCodec;
+import io.bowline.raft.testkit.service.Served;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** An application in one run: what all nodes and clients share of it, and what is known of it. */
+public final class ServiceRunContext<C, R> {
+  private final Simulation simulation;
+  private final GroupId group;
+  private final Served<C, R> application;
+  private final SerialCodec<C> commands;
+  private final ReferenceLog<C, R> ghost;
+  private final CheckedCallHistory<C, R> history;
+  private final Map<Integer, Replica<C, R>> replicas = new TreeMap<>();
+
+  /** Slots whose durable state holds the effects of an incomplete batch. */
+  private final Set<Integer> inBatch = new TreeSet<>();
+
+  private @Nullable ReadChecks reads;
+
+  /** The service of that group. */
+  public ServiceRunContext(Simulation simulation, Served<C, R> application, GroupId group) {
+    this.group = group;
+    this.simulation = simulation;
+    this.application = application;
+    this.commands = new SerialCodec<>(simulation, application.commands());
+    this.ghost = new ReferenceLog<>(simulation, application);
+    this.history = new CheckedCallHistory<>(this);
+  }
+
+  public Simulation simulation() {
+    return simulation;
+  }
+
+  public GroupId group() {
+    return group;
+  }
+
+  public Served<C, R> application() {
+    return application;
+  }
+
+  public SerialCodec<C> commands() {
+    return commands;
+  }
+
+  public ReferenceLog<C, R> ghost() {
+    return ghost;
+  }
+
+  public CheckedCallHistory<C, R> history() {
+    return history;
+  }
+
+  /**
+   * Returns the replica for a starting node: its durable state if any survives, else an empty one.
+   */
+  public Replica<C, R> replica(int slot) {
+    Replica<C, R> previous = replicas.get(slot);
+    boolean interrupted = inBatch.remove(slot);
+    Replica<C, R> next = null;
+    if (previous instanceof DurableState) {
+      next = previous.recoverAfterCrash();
+      // Only the service can roll back part of a batch. Otherwise the node must rebuild the state.
+      if (next == null && !interrupted) {
+        next = previous;
+      }
+    }
+    if (next == null) {
+      next = application.replica();
+    }
+    replicas.put(slot, next);
+    return next;
+  }
+
+  /** Records that the durable state in that slot has started to apply a batch. */
+  public void batchStarted(int slot) {
+    inBatch.add(slot);
+  }
+
+  /** Records that the batch was applied completely. */
+  public void batchFinished(int slot) {
+    inBatch.remove(slot);
+  }
+
+  /** Discards a node's durable state, as an operator must when its log is replaced or damaged. */
+  public void discardState(int slot) {
+    replicas.remove(slot);
+  }
+
+  boolean hasSnapshots() {
+    return replicas.values().stream().anyMatch(Snapshottable.class::isInstance);
+  }
+
+  /** Counts a call to a user's service; the built-in ledger may run in the same simulation. */
+  public void count(StateCallMark call) {
+    simulation.marks().hitIf(!(application instanceof Ledger), call);
+  }
+
+  /** All calls of clients, as they know them. */
+  public List<ClientCall<C, R>> calls() {
+    List<ClientCall<C, R>> calls = new ArrayList<>();
+    for (RecordedCall<C> call : history.calls()) {
+      calls.add(history.told(call));
+    }
+    return calls;
+  }
+
+  /** The state machines of the nodes in those slots, which serve. */
+  public List<Replica<C, R>> replicas(List<Integer> slots) {
+    List<Replica<C, R>> serving = new ArrayList<>();
+    for (int slot : slots) {
+      serving.add(Objects.requireNonNull(replicas.get(slot), "a node that serves has one"));
+    }
+    return serving;
+  }
+
+  /**
+   * Searches the history that clients saw for an order that explains it; knows nothing of indexes
+   * but as hints what to try first.
+   */
+  public void checkHistory() {
+    Model<?, Request<C>, R> model = application.model();
+    if (model != null) {
+      ClientHistory.check(this, model);
+    }
+  }
+
+  /** For the group whose messages are looked at. */
+  public void readsAreConfirmedBy(ReadChecks seen) {
+    reads = seen;
+  }
+
+  /** The node in that slot has answered a read that it was asked at that time. */
+  public void read(int slot, long askedAt, ReadMode mode) {
+    if (reads != null) {
+      reads.read(slot, askedAt, mode);
+    }
+  }
+}

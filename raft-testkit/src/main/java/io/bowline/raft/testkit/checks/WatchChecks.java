@@ -1,0 +1,111 @@
+package io.bowline.raft.testkit.checks;
+
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Reach;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
+import io.bowline.raft.testkit.checks.model.PauseTracker;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The watches of embedders: each ends in time, and is done only when its index was applied where it
+ * says.
+ */
+public final class WatchChecks {
+  /** One that was asked. */
+  public final class Watch {
+    private final int slot;
+    private final long index;
+    private final Reach reach;
+    private final long within;
+    private final long askedAt = simulation.now();
+    private final long frozenBefore;
+
+    private Watch(int slot, long index, Reach reach, long within) {
+      this.slot = slot;
+      this.index = index;
+      this.reach = reach;
+      this.within = within;
+      this.frozenBefore = still.frozen(slot);
+    }
+
+    /** Its node has said so. */
+    public void ended(@Nullable Outcome<Long> outcome) {
+      if (outcome == null || !open.remove(this)) {
+        throw simulation.failure("THREE_OUTCOMES", this + " ends with " + outcome);
+      }
+      underWay.ended(0);
+      requireInTime();
+      if (outcome instanceof Outcome.Committed && applied != null) {
+        applied.require(slot, index, reach, askedAt);
+        simulation
+            .marks()
+            .hit(
+                reach == Reach.MAJORITY
+                    ? ReadCoverage.WATCHED_A_MAJORITY
+                    : ReadCoverage.WATCHED_ALL_VOTERS);
+      } else if (outcome instanceof Outcome.NotCommitted<Long> not) {
+        simulation
+            .marks()
+            .hitIf(not.refusal() instanceof Refusal.NotYet, ReadCoverage.WATCH_NOT_YET);
+      }
+    }
+
+    private void requireInTime() {
+      if (PauseTracker.isLate(still.ran(slot, askedAt, frozenBefore), within)) {
+        throw simulation.failure("ENDS_IN_TIME", this + " takes over " + within / 1e9 + " s");
+      }
+    }
+
+    @Override
+    public String toString() {
+      return "the watch of " + index + " on " + reach + " at " + Names.id(slot);
+    }
+  }
+
+  private final Simulation simulation;
+  private final InFlightCallCounter underWay;
+  private final PauseTracker still;
+  private final List<Watch> open = new ArrayList<>();
+  private @Nullable AppliedIndexTracker applied;
+
+  WatchChecks(Simulation simulation, InFlightCallCounter underWay, PauseTracker still) {
+    this.simulation = simulation;
+    this.underWay = underWay;
+    this.still = still;
+  }
+
+  /** For the group whose nodes are looked at. */
+  public void areHeldAgainst(AppliedIndexTracker seen) {
+    applied = seen;
+  }
+
+  /** The node in that slot is asked, and must answer within so long. */
+  public Watch asked(int slot, long index, Reach reach, long withinNanos) {
+    Watch watch = new Watch(slot, index, reach, withinNanos);
+    open.add(watch);
+    underWay.asked();
+    return watch;
+  }
+
+  void abandoned(int slot) {
+    open.stream().filter(watch -> watch.slot == slot).forEach(watch -> underWay.ended(0));
+    open.removeIf(watch -> watch.slot == slot);
+  }
+
+  void census() {
+    open.forEach(Watch::requireInTime);
+  }
+
+  void requireAllTold(int slot) {
+    for (Watch watch : open) {
+      if (watch.slot == slot) {
+        throw simulation.failure("CLOSED_TELLS_ALL", watch + " has no outcome, its node is closed");
+      }
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package io.bowline.raft.testkit.checks.model;
+
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Member.Role;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Removal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Which membership may follow which, whatever anybody has asked for (§6, identity 17). */
+public final class MembershipTransitionRules {
+  private MembershipTransitionRules() {}
+
+  /** That directory in another membership; null if it is not named there. */
+  public static @Nullable Member same(Membership other, Member member) {
+    return other.members().stream()
+        .filter(one -> Objects.equals(one.peer(), member.peer()))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * What is wrong with an entry behind those; null if nothing is.
+   *
+   * @param earlier from the founding record on
+   */
+  public static @Nullable String wrong(List<Membership> earlier, long index, Membership after) {
+    Membership before = earlier.get(earlier.size() - 1);
+    String wrong = before.isJoint() ? wrongEnd(before, after) : wrongBeginning(before, after);
+    wrong = wrong != null ? wrong : wrongRemovals(before, index, after);
+    for (Member member : after.members()) {
+      if (same(before, member) == null
+          && earlier.stream().anyMatch(one -> same(one, member) != null)) {
+        return member.peer() + " was removed, and is named again";
+      }
+      if (after.members().stream()
+          .anyMatch(
+              other ->
+                  other.address().equals(member.address()) && !other.id().equals(member.id()))) {
+        return "two ids are at " + member.address();
+      }
+    }
+    return wrong;
+  }
+
+  private static @Nullable String wrongEnd(Membership joint, Membership after) {
+    List<Member> left =
+        joint.members().stream()
+            .filter(member -> member.role() != Role.LEAVING)
+            .map(
+                member ->
+                    member.as(
+                        member.role() == Role.VOTER || member.role() == Role.JOINING
+                            ? Role.VOTER
+                            : Role.LEARNER))
+            .toList();
+    return left.equals(after.members()) && joint.settings().equals(after.settings())
+        ? null
+        : "a joint configuration is followed by another than the one it leads to";
+  }
+
+  private static @Nullable String wrongBeginning(Membership before, Membership after) {
+    List<Member> old = ReferenceQuorum.outgoing(after);
+    List<Member> voters = ReferenceQuorum.incoming(before);
+    if (old.size() != voters.size()
+        || !old.stream()
+            .map(Member::incarnation)
+            .toList()
+            .equals(voters.stream().map(Member::incarnation).toList())) {
+      return "the voters change without a majority of the old ones";
+    }
+    for (Member member : after.members()) {
+      if (member.role() != Role.LEARNER && same(before, member) == null) {
+        return member.id() + " votes and never was a learner";
+      }
+    }
+    return null;
+  }
+
+  private static @Nullable String wrongRemovals(Membership before, long index, Membership after) {
+    List<Removal> all = new ArrayList<>(before.removed());
+    for (Member member : before.members()) {
+      Incarnation directory = member.incarnation();
+      if (directory != null && same(after, member) == null) {
+        all.add(new Removal(directory, index));
+      }
+    }
+    boolean isRight =
+        after.removed().size() == Math.min(all.size(), Membership.MAX_REMOVED)
+            && all.containsAll(after.removed())
+            && after.removed().containsAll(all.subList(before.removed().size(), all.size()));
+    return isRight ? null : "it notes " + after.removed() + " as removed, and not " + all;
+  }
+}

@@ -1,0 +1,268 @@
+package io.bowline.raft.testkit.checks.model;
+
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.testkit.service.Oracle;
+import io.bowline.raft.testkit.service.Request;
+import io.bowline.raft.testkit.service.Served;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The committed entries, as the first node has reported each, kept outside all nodes. Each later
+ * report of the same index, by any node in any life, must be equal: state machine safety (§5.4.3)
+ * and equality.
+ */
+public final class ReferenceLog<C, R> implements SessionModel.Replies {
+  /**
+   * A command that a node has applied.
+   *
+   * @param index of its entry
+   * @param timeNanos the replicated time
+   * @param serial of the request
+   * @param checksum of the command's bytes
+   * @param state a hash of the node's whole state afterwards
+   */
+  public record Applied(long index, long timeNanos, long serial, long checksum, long state) {
+    long entry() {
+      return Prng.mix(Prng.mix(serial * 31 + checksum) + timeNanos) | 1;
+    }
+  }
+
+  /** So many are kept as they are, for the text of a failure. */
+  private static final int MOST_REPLIES = 4096;
+
+  private final Simulation simulation;
+  private final Served<C, R> application;
+  private final @Nullable Oracle<?, C, R> oracle;
+  private long[] entries = new long[1024];
+  private long[] states = new long[1024];
+  private long[] replies = new long[1024];
+  private long[] kept = new long[1024]; // length and hash of each reply
+  private long[] indexBySerial = new long[1024];
+  private long[] refused = new long[1024];
+  private long[] firstSlots = new long[1024];
+  private final Map<Long, R> newestReplies = new LinkedHashMap<>();
+  private long lastIndex;
+  private int longestReply;
+  private long lastTime;
+  private long effective;
+  private long appliedHash;
+
+  public ReferenceLog(Simulation simulation, Served<C, R> application) {
+    this.simulation = simulation;
+    this.application = application;
+    this.oracle = Oracle.of(application.model());
+  }
+
+  /** The highest index that anybody has applied. */
+  public long lastIndex() {
+    return lastIndex;
+  }
+
+  @Override
+  public int hash(long index) {
+    return (int) kept[(int) index];
+  }
+
+  @Override
+  public int length(long index) {
+    return (int) (kept[(int) index] >>> Integer.SIZE);
+  }
+
+  /** The bytes of the longest reply. */
+  public int longestReply() {
+    return longestReply;
+  }
+
+  /** Of each reply and each hash of a state that a node has had so far. */
+  public long appliedHash() {
+    return appliedHash;
+  }
+
+  /** How many commands took effect. */
+  public long effective() {
+    return effective;
+  }
+
+  /** A node applied a command and replied so. */
+  public void applied(int slot, Applied applied, C command, R reply) {
+    long index = applied.index();
+    entries = grown(entries, index);
+    states = grown(states, index);
+    replies = grown(replies, index);
+    int at = (int) index;
+    byte[] encoded = encoded(reply);
+    long checksum = simulation.checksum(encoded);
+    appliedHash = Prng.mix(Prng.mix(appliedHash * 31 + checksum) + applied.state());
+    if (entries[at] == 0) {
+      first(applied, command, reply);
+      entries[at] = applied.entry();
+      states[at] = applied.state();
+      replies[at] = checksum;
+      remember(slot, index, reply);
+      kept = grown(kept, index);
+      int hash = Payload.of(encoded).hashCode();
+      kept[at] = (long) encoded.length << Integer.SIZE | (hash & 0xffffffffL);
+      return;
+    }
+    if (entries[at] != applied.entry()) {
+      throw simulation.failure(
+          "STATE_MACHINE_SAFETY",
+          name(slot) + " applied another command at " + index + told(command));
+    }
+    if (states[at] != applied.state()) {
+      throw simulation.failure(
+          "STATE_MACHINE_EQUALITY",
+          name(slot)
+              + " has another state after "
+              + index
+              + told(command)
+              + "; its hash is "
+              + applied.state()
+              + " and it replied "
+              + reply
+              + ", where "
+              + firstAt(index)
+              + " with the hash "
+              + states[at]);
+    }
+    if (replies[at] != checksum) {
+      throw simulation.failure(
+          "STATE_MACHINE_EQUALITY",
+          name(slot)
+              + " replied "
+              + reply
+              + " at "
+              + index
+              + told(command)
+              + "; "
+              + firstAt(index));
+    }
+  }
+
+  private void remember(int slot, long index, R reply) {
+    firstSlots = grown(firstSlots, index);
+    firstSlots[(int) index] = slot;
+    newestReplies.put(index, reply);
+    if (newestReplies.size() > MOST_REPLIES) {
+      newestReplies.remove(newestReplies.keySet().iterator().next());
+    }
+  }
+
+  /** Of the node that has applied that entry first. */
+  private String firstAt(long index) {
+    R reply = newestReplies.get(index);
+    return name((int) firstSlots[(int) index])
+        + " had replied "
+        + (reply == null ? "long before" : reply);
+  }
+
+  /** A node begins with the state of a snapshot: it is the one that others had there. */
+  public void restored(int slot, long index, long state) {
+    if (index > lastIndex || (index > 0 && states[(int) index] != state)) {
+      throw simulation.failure(
+          "SNAPSHOT_IS_STATE", name(slot) + " restored another state than there was at " + index);
+    }
+  }
+
+  private static String name(int slot) {
+    return "n" + (slot + 1);
+  }
+
+  private static String told(Object command) {
+    return ": " + command;
+  }
+
+  private byte[] encoded(R reply) {
+    byte[] bytes = application.replies().encode(reply);
+    longestReply = Math.max(longestReply, bytes.length);
+    return bytes;
+  }
+
+  private void first(Applied applied, C command, R reply) {
+    long index = applied.index();
+    indexBySerial = grown(indexBySerial, applied.serial());
+    int serial = (int) applied.serial();
+    if (indexBySerial[serial] != 0) {
+      throw simulation.failure(
+          "EXACTLY_ONCE",
+          command + " took effect at " + indexBySerial[serial] + " and again at " + index);
+    }
+    requireNotRefused(serial, index);
+    if (applied.timeNanos() < lastTime) {
+      throw simulation.failure(
+          "REPLICATED_TIME", "it falls at " + index + ", from " + lastTime + told(command));
+    }
+    lastTime = applied.timeNanos();
+    indexBySerial[serial] = index;
+    if (oracle != null && !oracle.applied(index, new Request<>(command, false), reply)) {
+      throw simulation.failure(
+          "MODEL",
+          command
+              + " at "
+              + index
+              + " was answered "
+              + reply
+              + "; before it "
+              + oracle.describe(index - 1, new Request<>(command, false)));
+    }
+    lastIndex = Math.max(lastIndex, index);
+    effective++;
+  }
+
+  private void requireNotRefused(long serial, long index) {
+    if (serial < refused.length && refused[(int) serial] != 0 && index != 0) {
+      throw simulation.failure(
+          "DEFINITE_REFUSAL", "serial " + serial + " was refused and took effect at " + index);
+    }
+  }
+
+  /** A client was told that its command took effect there, with that reply. */
+  public void acknowledged(long serial, long index, C command, R reply) {
+    long known = indexOf(serial);
+    if (known != index) {
+      throw simulation.failure(
+          "ACKNOWLEDGED_IS_COMMITTED",
+          command + " was acknowledged at " + index + " and took effect at " + known);
+    }
+    if (replies[(int) index] != simulation.checksum(encoded(reply))) {
+      throw simulation.failure(
+          "ACKNOWLEDGED_IS_COMMITTED",
+          command + " at " + index + " was answered " + reply + ", which is not what was applied");
+    }
+  }
+
+  /** Where it took effect; 0 if it did not. */
+  public long indexOf(long serial) {
+    return serial < indexBySerial.length ? indexBySerial[(int) serial] : 0;
+  }
+
+  /** A client was told that its command never took effect and never will. */
+  public void refused(long serial) {
+    refused = grown(refused, serial);
+    refused[(int) serial] = 1;
+    requireNotRefused(serial, indexOf(serial));
+  }
+
+  /** Whether a query may be answered so, as of that index. */
+  public boolean mayAnswer(long index, C query, R reply) {
+    return oracle == null || oracle.mayAnswer(index, new Request<>(query, true), reply);
+  }
+
+  /** Why not. */
+  public String whyNot(long index, C query) {
+    return oracle == null
+        ? "there is no model"
+        : oracle.describe(index, new Request<>(query, true));
+  }
+
+  private static long[] grown(long[] array, long index) {
+    return index < array.length
+        ? array
+        : Arrays.copyOf(array, (int) Math.max(array.length * 2L, index + 1));
+  }
+}

@@ -1,0 +1,210 @@
+package io.bowline.raft.testkit.checks.model;
+
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
+import io.bowline.raft.testkit.simulation.Prng;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sessions that the committed entries of a group make, with their order and their replies
+ * (docs/design/sessions.md): plain lists that are searched from end to end. Each node must keep the
+ * same at each index, so that what all of them do wrong is seen, too.
+ */
+public final class SessionModel {
+  /** Tells of the reply to the command at an index what is kept of it here. */
+  public interface Replies {
+    int hash(long index);
+
+    int length(long index);
+  }
+
+  private static final int SHARE = 16;
+  private static final long LATELY_NANOS = 60_000_000_000L;
+
+  /** One entry that changes sessions: a key, a header or the group's settings. */
+  private record Word(EntryType type, long time, Object what) {}
+
+  private final Replies replies;
+  private final Map<EntryId, Word> written = new HashMap<>();
+  private final List<Session> sessions = new ArrayList<>(); // in the order of last use
+  private long[] hashes = new long[1024];
+  private GroupSettings settings;
+  private long applied;
+
+  /** Of a group that is founded with these settings. */
+  public SessionModel(GroupSettings settings, Replies replies) {
+    this.settings = settings;
+    this.replies = replies;
+  }
+
+  /** Somebody sends or writes that entry for the first time. */
+  public void written(EntryBatch.Cursor entry) {
+    Object what =
+        switch (entry.type()) {
+          case COMMAND, NO_OP -> null;
+          case MEMBERSHIP -> Membership.decode(entry.payload()).settings();
+          case SESSION_OPEN -> SessionOpening.decode(entry.payload()).key();
+          case SESSION_COMMAND, SESSION_CLOSE -> SessionHeader.decode(entry.payload());
+        };
+    if (what != null) {
+      EntryId id = new EntryId(entry.index(), entry.term());
+      written.put(id, new Word(entry.type(), entry.time(), what));
+    }
+  }
+
+  /** The hash of all that is kept when that entry of the log is applied. */
+  public long hashAt(long index, LogTermModel committed) {
+    while (applied < index) {
+      applied++;
+      Word word = written.remove(new EntryId(applied, committed.termAt(applied)));
+      if (word != null) {
+        apply(applied, word);
+      }
+      if (applied == hashes.length) {
+        hashes = Arrays.copyOf(hashes, 2 * hashes.length);
+      }
+      hashes[(int) applied] = word == null ? hashes[(int) applied - 1] : hash();
+    }
+    return hashes[(int) index];
+  }
+
+  private void apply(long index, Word word) {
+    if (word.what instanceof GroupSettings changed) {
+      settings = changed;
+      makeRoom();
+      dropLargestBut(null);
+      return;
+    }
+    sessions.removeIf(each -> word.time - each.lastUsed >= settings.sessionLifetimeNanos());
+    if (word.what instanceof SessionKey key) {
+      open(index, key, word.time);
+    } else if (word.what instanceof SessionHeader header) {
+      Session session = find(header);
+      if (session != null && word.type == EntryType.SESSION_CLOSE) {
+        sessions.remove(session);
+      } else if (session != null) {
+        use(session, word.time);
+        command(session, index, header);
+      }
+    }
+  }
+
+  private @Nullable Session find(SessionHeader header) {
+    for (Session session : sessions) {
+      if (session.id == header.session() && session.key.equals(header.key())) {
+        return session;
+      }
+    }
+    return null;
+  }
+
+  private void use(Session session, long time) {
+    sessions.remove(session);
+    sessions.add(session);
+    session.lastUsed = time;
+  }
+
+  private void open(long index, SessionKey key, long time) {
+    for (Session session : sessions) {
+      if (session.key.equals(key)) {
+        use(session, time);
+        return;
+      }
+    }
+    boolean isFull = sessions.size() >= settings.maxSessions();
+    if (!isFull || time - sessions.get(0).lastUsed >= LATELY_NANOS) {
+      sessions.add(new Session(index, key, time));
+      makeRoom();
+    }
+  }
+
+  private void command(Session session, long index, SessionHeader header) {
+    session.lowestWanted = Math.max(session.lowestWanted, header.lowestWanted());
+    session.kept.removeIf(reply -> reply.sequence < session.lowestWanted);
+    boolean isKnown = session.kept.stream().anyMatch(each -> each.sequence == header.sequence());
+    long ahead = header.sequence() - session.lowestWanted;
+    boolean isFresh = !isKnown && ahead >= 0 && ahead < settings.maxRepliesPerSession();
+    if (isFresh && session.bytes() < settings.maxReplyBytes() / SHARE) {
+      int length = replies.length(index);
+      session.kept.add(new Reply(header.sequence(), index, replies.hash(index), length));
+      dropLargestBut(session);
+    }
+  }
+
+  private void makeRoom() {
+    while (sessions.size() > settings.maxSessions()) {
+      sessions.remove(0);
+    }
+  }
+
+  private void dropLargestBut(@Nullable Session inUse) {
+    while (sessions.stream().mapToLong(Session::bytes).sum() > settings.maxReplyBytes()) {
+      Session largest = null;
+      for (Session session : sessions) {
+        long most = largest == null ? 0 : largest.bytes();
+        largest = session != inUse && session.bytes() > most ? session : largest;
+      }
+      if (largest == null) {
+        return;
+      }
+      sessions.remove(largest);
+    }
+  }
+
+  /** As docs/design/sessions.md has it: a sum, in which order does not count but last uses do. */
+  private long hash() {
+    long sum = 0;
+    for (Session session : sessions) {
+      sum += session.hash();
+    }
+    return sum;
+  }
+
+  private static long mix(long value) {
+    return Prng.mix(value + 0x9e3779b97f4a7c15L);
+  }
+
+  private record Reply(long sequence, long index, int hash, int length) {}
+
+  private static final class Session {
+    private final long id;
+    private final SessionKey key;
+    private final List<Reply> kept = new ArrayList<>();
+    private long lastUsed;
+    private long lowestWanted = 1;
+
+    Session(long id, SessionKey key, long openedAt) {
+      this.id = id;
+      this.key = key;
+      this.lastUsed = openedAt;
+    }
+
+    long bytes() {
+      long sum = 0;
+      for (Reply reply : kept) {
+        sum += reply.length;
+      }
+      return sum;
+    }
+
+    long hash() {
+      long named = mix(mix(mix(id) + key.high()) + key.low());
+      long sum = mix(mix(named + lastUsed) + lowestWanted);
+      for (Reply reply : kept) {
+        sum += mix(mix(mix(id) + reply.sequence) + mix(reply.index) + reply.hash);
+      }
+      return sum;
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.bowline.raft.testkit.cluster;
+
+import io.bowline.raft.testkit.simulation.Marks;
+
+/** The rare events around the deaths of processes: several at once, or all but one. */
+public final class CrashCoverageRecorder {
+  private final Cluster cluster;
+  private long inCall;
+
+  CrashCoverageRecorder(Cluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /** A node's process has ended: how many are left? */
+  void died(int slot) {
+    Marks marks = cluster.simulation().marks();
+    if (cluster.leaderSlot() == slot) {
+      marks.leaderDiedAt = cluster.simulation().now();
+      tellOfBoth(marks);
+    }
+    int up = 0;
+    for (SimulatedNode node : cluster.nodes()) {
+      up += node.isUp() ? 1 : 0;
+    }
+    marks.hitIf(
+        !cluster.protocol().foundings().isQuorum(other -> cluster.node(other).isUp()),
+        NodeCoverage.QUORUM_DOWN);
+    marks.hitIf(up == 0, NodeCoverage.ALL_DOWN);
+  }
+
+  void diedInCall() {
+    inCall++;
+  }
+
+  /** How many processes died in the middle of a call to their disk. */
+  public long inCall() {
+    return inCall;
+  }
+
+  /** A client's has. */
+  public void clientDied() {
+    Marks marks = cluster.simulation().marks();
+    marks.clientDiedAt = cluster.simulation().now();
+    tellOfBoth(marks);
+  }
+
+  private static void tellOfBoth(Marks marks) {
+    boolean both = marks.leaderDiedAt != Long.MIN_VALUE && marks.clientDiedAt != Long.MIN_VALUE;
+    boolean close = Math.abs(marks.leaderDiedAt - marks.clientDiedAt) < 1_000_000_000L;
+    marks.hitIf(both && close, NodeCoverage.CLIENT_AND_LEADER_CRASHED);
+  }
+}

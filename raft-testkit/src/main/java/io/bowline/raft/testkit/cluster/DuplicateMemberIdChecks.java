@@ -1,0 +1,80 @@
+package io.bowline.raft.testkit.cluster;
+
+import io.bowline.raft.RaftAdmin;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * An operator who asks in calm to add a directory that runs under a member's id. The leader must
+ * not say that it is done: the member is another directory, and this one counts for nothing
+ * (identity 13).
+ */
+final class DuplicateMemberIdChecks implements FaultFreeListener {
+  /** The leader has dialled each node anew by then, and has heard what it is. */
+  private static final long MET_NANOS = 1_200_000_000L;
+
+  private final Cluster cluster;
+  private final Simulation simulation;
+
+  /** Counts beginnings and ends: what was planned in one calm is void in the next one. */
+  private int phase;
+
+  DuplicateMemberIdChecks(Cluster cluster) {
+    this.cluster = cluster;
+    this.simulation = cluster.simulation();
+  }
+
+  @Override
+  public void calmBegins(long now) {
+    int mine = ++phase;
+    for (SimulatedNode node : cluster.nodes()) {
+      int slot = node.slot();
+      Membership members = cluster.protocol().members().committed();
+      boolean bearsAName = members != null && members.member(cluster.id(slot)) != null;
+      if (node.node() != null && bearsAName && cluster.protocol().foundings().staysOut(slot)) {
+        simulation.world(now + MET_NANOS, slot, "operator", () -> add(slot, mine));
+      }
+    }
+  }
+
+  @Override
+  public void calmEnds(long now) {
+    phase++;
+  }
+
+  private void add(int slot, int mine) {
+    RaftNode<?, ?> leader = cluster.node(cluster.leaderSlot()).node();
+    if (mine == phase && leader != null) {
+      RaftAdmin admin = leader.admin().within(Duration.ofSeconds(1));
+      simulation.run(
+          () -> {
+            CompletableFuture<Void> unused =
+                admin
+                    .addLearner(cluster.id(slot), Names.address(slot))
+                    .thenAccept(outcome -> told(slot, mine, outcome));
+          });
+    }
+  }
+
+  private void told(int slot, int mine, MembershipOutcome outcome) {
+    if (mine == phase && outcome instanceof MembershipOutcome.Done done) {
+      throw simulation.failure(
+          "STRANGER_REFUSED",
+          "another directory of "
+              + cluster.id(slot)
+              + " is called a member of "
+              + done.membership());
+    }
+    simulation
+        .marks()
+        .hitIf(
+            outcome instanceof MembershipOutcome.Refused no
+                && no.reason() == MembershipOutcome.Reason.ID_TAKEN,
+            NodeCoverage.STRANGER_REFUSED);
+  }
+}

@@ -1,0 +1,381 @@
+package io.bowline.raft.testkit.cluster;
+
+import io.bowline.raft.model.Frame;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.FaultFreeCallListener;
+import io.bowline.raft.testkit.checks.InFlightCallCounter;
+import io.bowline.raft.testkit.checks.ReadModeGenerator;
+import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds a group to serving: each call that is asked in calm is answered, and soon, whoever else is
+ * served; and so is the median of each kind and caller.
+ */
+final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListener {
+  /** A node may hold so many times the bytes of the calls that have not ended. */
+  private static final int HELD = 4;
+
+  /** So many of a kind and caller have a median. */
+  private static final int LEAST_FOR_MEDIAN = 7;
+
+  /** The longest back-offs of a client that was in trouble before. */
+  private static final long CLIENT_NANOS = 400_000_000L;
+
+  /** A client that is told that a bound is reached rests for so long at most. */
+  private static final long REST_NANOS = 200_000_000L;
+
+  private final Cluster cluster;
+  private final Simulation simulation;
+  private final ClusterSettings settings;
+  private final FaultFreeLatencyBound bound;
+  private final InFlightCallCounter underWay;
+  private final RefusalCauseChecks trouble;
+  private final PreferredReadNodeState nearby;
+  private final Set<Asked> open = new LinkedHashSet<>();
+  private final Map<String, List<Asked>> answered = new TreeMap<>();
+
+  /** When each machine has asked what it was answered last. */
+  private final long[] answeredTo;
+
+  private final long[] overloadedAt;
+
+  FaultFreeCallChecks(Cluster cluster, ClusterSettings settings) {
+    this.cluster = cluster;
+    this.simulation = cluster.simulation();
+    this.settings = settings;
+    this.bound = FaultFreeLatencyBound.of(settings);
+    this.underWay = cluster.history().underWay();
+    this.nearby = new PreferredReadNodeState(cluster);
+    this.trouble = new RefusalCauseChecks(cluster, settings);
+    this.answeredTo = new long[cluster.machines()];
+    this.overloadedAt = new long[cluster.machines()];
+  }
+
+  /** A call that was asked in calm. */
+  final class Asked implements FaultFreeCallListener.Asked {
+    private Kind kind;
+    private Caller caller;
+    private final int slot;
+    private final long at = simulation.now();
+    private final int before = underWay.heldCount();
+    private final boolean settles;
+    private long queuedBytes;
+    private long heldBytes = underWay.heldBytes();
+    private long took;
+
+    private final long lagBytes;
+
+    private Asked(Kind kind, Caller caller, int slot) {
+      this.kind = kind;
+      this.caller = caller;
+      this.slot = slot;
+      this.lagBytes = kind == Kind.READ_NEARBY ? nearby.lagBytes(slot) : 0;
+      this.queuedBytes = underWay.bytes() + lagBytes;
+      this.settles =
+          slot >= cluster.size()
+              && (kind == Kind.READ_NEARBY || answeredTo[slot] <= inTroubleUntil(slot));
+    }
+
+    @Override
+    public void is(Kind otherKind, Caller otherCaller) {
+      kind = otherKind;
+      caller = otherCaller;
+    }
+
+    @Override
+    public void sent() {
+      queuedBytes = underWay.bytes() + lagBytes;
+      heldBytes = underWay.heldBytes();
+    }
+
+    /** One that outlasts the calm is not judged. */
+    @Override
+    public void ended(Outcome<?> outcome) {
+      if (!open.remove(this)) {
+        return;
+      }
+      took = simulation.now() - at;
+      if (outcome instanceof Outcome.Committed) {
+        requireSoon(this, "was answered");
+        if (!hadToRest()) {
+          answered.computeIfAbsent(kind + " by " + caller, any -> new ArrayList<>()).add(this);
+        }
+      } else if (!isExcused(this, outcome)) {
+        throw simulation.failure("CALM_SERVES", this + " ended with " + outcome);
+      }
+    }
+
+    private boolean isInSession() {
+      return kind == Kind.WRITE_IN_SESSION || kind == Kind.REPEATED;
+    }
+
+    @Override
+    public void dropped() {
+      open.remove(this);
+    }
+
+    /** A client that is told that a bound is reached waits before it asks anything again. */
+    private boolean hadToRest() {
+      return overloadedAt[slot] > Math.max(0, at - REST_NANOS);
+    }
+
+    private long worst() {
+      return bound.worst(queuedBytes) + (settles ? Math.max(0, settledBy(slot) - at) : 0);
+    }
+
+    @Override
+    public String toString() {
+      return kind + " by " + caller + " at machine " + slot + ", asked at " + at / 1e9 + " s,";
+    }
+  }
+
+  private ClientSettings client(int slot) {
+    return settings.clients().get(slot - cluster.size());
+  }
+
+  /** A client that stood still finds everybody silent when it goes on. */
+  private long inTroubleUntil(int slot) {
+    Life life = cluster.clients().get(slot - cluster.size()).life();
+    return Math.max(cluster.calm().settledSince(), life == null ? 0 : life.pausedUntil());
+  }
+
+  /**
+   * By then a client is served that was in trouble before the nodes had settled: it may have to
+   * give a silent node up, and believes no hint to that node for as long again.
+   */
+  private long settledBy(int slot) {
+    return inTroubleUntil(slot) + CLIENT_NANOS + 2 * client(slot).attemptNanos();
+  }
+
+  /** So many sessions were asked for by nodes. */
+  private long openings;
+
+  @Override
+  public @Nullable Asked asked(Kind kind, int slot) {
+    if (!cluster.calm().isCalm() || (kind == Kind.READ_NEARBY && nearby.asksAnOutsider(slot))) {
+      return null;
+    }
+    Asked asked = new Asked(kind, slot < cluster.size() ? Caller.NODE : Caller.CLIENT, slot);
+    open.add(asked);
+    openings += kind == Kind.OPENING || kind == Kind.REPEATED ? 1 : 0;
+    return asked;
+  }
+
+  /** Of a call that would be asked now. */
+  long worstNow() {
+    return bound.worst(underWay.bytes());
+  }
+
+  @Override
+  public void ended(int slot, boolean query, long askedAt, Outcome<?> outcome) {
+    if (outcome instanceof Outcome.Committed) {
+      answeredTo[slot] = Math.max(answeredTo[slot], askedAt);
+    }
+    if (query || !sessionsAreFew()) {
+      trouble.ended(slot, query, askedAt, outcome);
+    }
+  }
+
+  /** That client is told that a bound is reached: is it, by the world's own count? */
+  void overloaded(int client, Refusal.Overloaded over) {
+    if (client >= cluster.size() + settings.clients().size()) {
+      return;
+    }
+    overloadedAt[client] = simulation.now();
+    trouble.overloaded(client);
+    if (!cluster.calm().isCalm()) {
+      return;
+    }
+    int calls = underWay.heldCount() + uncounted();
+    if (!isReached(over, client, calls, underWay.heldBytes())) {
+      throw simulation.failure(
+          "CALM_SERVES",
+          "client " + client + " is told " + over + ", " + calls + " calls are under way");
+    }
+  }
+
+  /** It asks again before an answer can have come, and so makes itself wait. */
+  private boolean isImpatient(Asked asked) {
+    return asked.caller == Caller.CLIENT
+        && client(asked.slot).attemptNanos() < bound.worst(asked.queuedBytes);
+  }
+
+  private void requireSoon(Asked asked, String what) {
+    boolean rests = asked.hadToRest() || hasNoSession(asked) || isImpatient(asked);
+    boolean hasLeft = asked.kind == Kind.READ_NEARBY && nearby.asksAnOutsider(asked.slot);
+    if (asked.took > asked.worst() && !rests && !hasLeft) {
+      throw simulation.failure(
+          "CALM_IN_TIME",
+          asked
+              + (" " + what + " after " + asked.took / 1e6 + " ms of " + asked.worst() / 1e6)
+              + (" ms (" + bound + ", " + asked.queuedBytes + " bytes queued)"));
+    }
+  }
+
+  // What a group may refuse when nothing is wrong.
+
+  private boolean isExcused(Asked asked, Outcome<?> outcome) {
+    if ((hasNoSession(asked) && asked.kind != Kind.READ)
+        || (asked.isInSession() && isExcusedInSession(outcome))) {
+      return true;
+    }
+    if (asked.caller == Caller.CLIENT && ranOutOfTime(outcome)) {
+      // a bound was reached each time: others were faster
+      return asked.hadToRest()
+          || isImpatient(asked)
+          || (asked.settles && simulation.now() <= settledBy(asked.slot));
+    }
+    boolean node = asked.caller != Caller.CLIENT;
+    if (node && !cluster.calm().takesPart(asked.slot)) {
+      return true; // it may have halted, or lead no more
+    }
+    if (!(outcome instanceof Outcome.NotCommitted<?> not)) {
+      return false;
+    }
+    Refusal refusal = not.refusal();
+    if (ReadModeGenerator.hasNoLeases(refusal)) {
+      return group().leaseBoundNanos() == 0;
+    }
+    if (refusal instanceof Refusal.Overloaded over) {
+      return isReached(over, asked.slot, asked.before + 1 + uncounted(), asked.heldBytes);
+    }
+    int leader = cluster.leaderSlot();
+    return node
+        && asked.kind != Kind.READ_NEARBY
+        && refusal instanceof Refusal.NotLeader
+        && leader != asked.slot
+        && cluster.id(leader).equals(not.leader());
+  }
+
+  private static boolean ranOutOfTime(Outcome<?> outcome) {
+    return outcome instanceof Outcome.Unknown
+        || (outcome instanceof Outcome.NotCommitted<?> not
+            && not.refusal() instanceof Refusal.TimedOut);
+  }
+
+  /**
+   * A session makes way where few are kept. A repeat that was refused for a bound is uncertain, for
+   * its first attempt was applied; whether the bound is reached is seen at the other calls.
+   */
+  private boolean isExcusedInSession(Outcome<?> outcome) {
+    if (outcome instanceof Outcome.Unknown<?> unknown) {
+      return unknown.reason().contains(Refusal.Overloaded.class.getSimpleName());
+    }
+    return outcome instanceof Outcome.NotCommitted<?> not
+        && not.refusal() instanceof Refusal.SessionExpired
+        && sessionsAreFew();
+  }
+
+  /**
+   * What is in no history: sessions being opened, commands asked again, and the call in whose
+   * callback one is asked.
+   */
+  private int uncounted() {
+    int uncounted = settings.clients().size() + 1;
+    for (Asked asked : open) {
+      uncounted += asked.kind == Kind.OPENING || asked.kind == Kind.REPEATED ? 1 : 0;
+    }
+    return uncounted;
+  }
+
+  /** The world counts for itself what was under way. */
+  private boolean isReached(Refusal.Overloaded over, int asker, int calls, long bytes) {
+    if (over.limit().equals("maxSessions")) {
+      return sessionsAreFew();
+    }
+    if (over.limit().equals("maxRepliesPerSession")) { // one that is refused waits, others pass it
+      return asker >= cluster.size() && client(asker).maxInFlight() > over.allowed();
+    }
+    if (over.limit().equals("maxReplyBytes")) { // each session keeps its last one, to repeat it
+      boolean passes = asker >= cluster.size() && client(asker).maxInFlight() > 1;
+      long most = calls + sessions() + (passes ? group().maxRepliesPerSession() : 0);
+      return most * cluster.ghost().longestReply() > over.allowed();
+    }
+    // a call's bytes are held until its callback is over, in the world it has ended before
+    long held = HELD * (bytes + (long) calls * Frame.HEADER_BYTES);
+    long taken = over.limit().endsWith("Bytes") ? held : calls;
+    if (over.limit().startsWith("fair share of ")) {
+      return calls > 1 && 5 * taken > 4 * over.allowed(); // only the last fifth is shared
+    }
+    return taken > over.allowed();
+  }
+
+  /**
+   * A client whose session made way waits for one, if the group keeps fewer than there were; it
+   * rests now and then, so that queries take longer, too.
+   */
+  private boolean hasNoSession(Asked asked) {
+    return asked.caller == Caller.CLIENT && sessionsAreFew();
+  }
+
+  private GroupSettings group() {
+    return cluster.protocol().members().settings(settings.group());
+  }
+
+  private boolean sessionsAreFew() {
+    return cluster.protocol().members().least(settings.group(), GroupSettings::maxSessions)
+        < sessions();
+  }
+
+  /** So many may have been opened. */
+  private long sessions() {
+    int lives = cluster.clients().stream().mapToInt(SimulatedClient::lives).sum();
+    return 2L * lives + openings;
+  }
+
+  // Phases.
+
+  @Override
+  public void calmBegins(long now) {
+    cluster.nodes().forEach(node -> node.withProcess(NodeProcess::askInCalm));
+  }
+
+  @Override
+  public void calmEnds(long now) {
+    for (Asked asked : List.copyOf(open)) {
+      asked.took = now - asked.at;
+      requireSoon(asked, "has no answer");
+    }
+    answered.forEach(this::requireMedian);
+    open.clear();
+    answered.clear();
+  }
+
+  private void requireMedian(String which, List<Asked> calls) {
+    if (calls.size() < LEAST_FOR_MEDIAN) {
+      return;
+    }
+    long took = median(calls.stream().mapToLong(asked -> asked.took).toArray());
+    long bytes = median(calls.stream().mapToLong(asked -> asked.queuedBytes).toArray());
+    if (took > bound.median(bytes)) {
+      throw simulation.failure(
+          "CALM_MEDIAN",
+          String.format(
+              Locale.ROOT,
+              "half of %d calls %s took %.2f ms or more of %.2f ms (%s, %d bytes queued)",
+              calls.size(),
+              which,
+              took / 1e6,
+              bound.median(bytes) / 1e6,
+              bound,
+              bytes));
+    }
+  }
+
+  private static long median(long[] values) {
+    Arrays.sort(values);
+    return values[values.length / 2];
+  }
+}

@@ -1,0 +1,224 @@
+package io.bowline.raft.testkit.cluster;
+
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.RaftSession;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
+import io.bowline.raft.testkit.checks.FaultFreeCallListener;
+import io.bowline.raft.testkit.checks.FaultFreeCallListener.Caller;
+import io.bowline.raft.testkit.checks.FaultFreeCallListener.Kind;
+import io.bowline.raft.testkit.checks.RecordedCall;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
+import io.bowline.raft.testkit.simulation.Event;
+import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks one node in calm in each way in which an embedder can: by itself and in callbacks, small and
+ * large, in a session and again. Nodes that do not lead are asked too, and say who does.
+ */
+final class FaultFreeCaller<C, R> {
+  private static final int ROUNDS_A_TIMEOUT = 4;
+  private static final long MOST_BYTES = 256 << 10;
+
+  private final ServiceRunContext<C, R> service;
+  private final Simulation simulation;
+  private final CheckedCallHistory<C, R> history;
+  private final int slot;
+  private final Life life;
+  private final RaftNode<C, R> node;
+  private final Prng random;
+  private final FaultFreePhases calm;
+  private final long pauseNanos;
+  private final int largeBytes;
+  private @Nullable RaftSession<C, R> session;
+
+  /**
+   * Of the node that runs on that machine in that life.
+   *
+   * @param settings of the machine: a large command takes more than one batch
+   */
+  FaultFreeCaller(
+      Cluster cluster,
+      ServiceRunContext<C, R> service,
+      NodeSettings settings,
+      int slot,
+      Life life,
+      RaftNode<C, R> node,
+      Prng random) {
+    this.service = service;
+    this.simulation = service.simulation();
+    this.history = service.history();
+    this.slot = slot;
+    this.life = life;
+    this.node = node;
+    this.random = random;
+    this.calm = cluster.calm();
+    this.pauseNanos = calm.patienceNanos() / ROUNDS_A_TIMEOUT;
+    boolean hasRoom =
+        settings.maxUncommittedBytes() > 2 * MOST_BYTES
+            && cluster.nodes().stream()
+                .allMatch(each -> each.settings().mostReceivedBytes() > 8 * MOST_BYTES);
+    this.largeBytes = hasRoom ? (int) Math.min(MOST_BYTES, 2 * settings.maxBatchBytes()) : 0;
+  }
+
+  /** Asks for all of it, in a session of this calm: one of an earlier calm may have expired. */
+  void calmBegins() {
+    session = null;
+    begin();
+  }
+
+  /** Asks again and again, as long as it is calm. */
+  private void begin() {
+    simulation.at(
+        simulation.now() + random.nextLong(pauseNanos),
+        new Event(Event.Kind.CLIENT, life) {
+          @Override
+          public void happen() {
+            if (calm.isCalm() && !history.isEnded()) {
+              simulation.run(() -> round());
+              begin();
+            }
+          }
+        });
+  }
+
+  private void round() {
+    ask(Kind.READ, Caller.NODE, node::read, FaultFreeCaller::nothing);
+    askInAnyMode();
+    ask(Kind.WRITE, Caller.NODE, node::propose, this::askInCallback);
+    if (largeBytes > 0 && random.nextInt(4) == 0) {
+      service.commands().pad(largeBytes);
+      ask(Kind.LARGE_WRITE, Caller.NODE, node::propose, FaultFreeCaller::nothing);
+      service.commands().pad(0); // if it was refused before it was encoded
+    }
+    if (session == null) {
+      open();
+    } else {
+      askInSession(session);
+    }
+  }
+
+  private void askInAnyMode() {
+    if (history.isEnded()) {
+      return;
+    }
+    RecordedCall<C> call = history.invokedInAnyMode(slot, true, random);
+    send(
+        call,
+        value -> call.isQuery() ? node.read(value, call.mode()) : node.propose(value),
+        FaultFreeCaller::nothing);
+  }
+
+  private void askInCallback() {
+    ask(Kind.READ, Caller.CALLBACK, node::read, FaultFreeCaller::nothing);
+    ask(Kind.WRITE, Caller.CALLBACK, node::propose, FaultFreeCaller::nothing);
+  }
+
+  private @Nullable RecordedCall<C> ask(
+      Kind kind, Caller caller, Function<C, CompletableFuture<Outcome<R>>> how, Runnable then) {
+    if (history.isEnded()) {
+      return null;
+    }
+    RecordedCall<C> call = history.invoked(slot, kind == Kind.READ, random);
+    if (kind == Kind.READ && !call.isQuery()) {
+      how = node::propose; // an application without queries
+    } else {
+      call.isAsked(kind, caller);
+    }
+    send(call, how, then);
+    return call;
+  }
+
+  private void send(
+      RecordedCall<C> call, Function<C, CompletableFuture<Outcome<R>>> how, Runnable then) {
+    call.endsWithin(ServedGroup.PROPOSAL_TIMEOUT.toNanos());
+    CompletableFuture<Outcome<R>> future = how.apply(call.value());
+    history.sent(call);
+    CompletableFuture<?> unused =
+        future.whenComplete(
+            (outcome, thrown) -> {
+              if (!life.isDead()) {
+                history.returned(call, outcome, thrown);
+                forgetExpired(outcome);
+                if (outcome instanceof Outcome.Committed) {
+                  then.run();
+                }
+              }
+            });
+  }
+
+  private static void nothing() {}
+
+  private void forgetExpired(Outcome<?> outcome) {
+    if (outcome instanceof Outcome.NotCommitted<?> not
+        && not.refusal() instanceof Refusal.SessionExpired) {
+      session = null;
+    }
+  }
+
+  private void open() {
+    FaultFreeCallListener.Asked asked = history.inCalm(Kind.OPENING, slot);
+    CompletableFuture<?> unused =
+        node.openSession()
+            .whenComplete(
+                (outcome, thrown) -> {
+                  if (!life.isDead() && asked != null) {
+                    asked.ended(outcome);
+                  }
+                  if (outcome instanceof Outcome.Committed<RaftSession<C, R>> done) {
+                    session = done.reply();
+                  }
+                });
+  }
+
+  /** One command, and the same again when it was answered: it must get the same answer. */
+  private void askInSession(RaftSession<C, R> in) {
+    long sequence = in.nextSequence();
+    List<@Nullable RecordedCall<C>> first = new ArrayList<>();
+    first.add(
+        ask(
+            Kind.WRITE_IN_SESSION,
+            Caller.NODE,
+            value -> unlessRefused(in, sequence, in.propose(sequence, value)),
+            () -> askAgain(in, sequence, first.get(0))));
+  }
+
+  /** What was not answered is not asked again, and no reply to it is wanted. */
+  private CompletableFuture<Outcome<R>> unlessRefused(
+      RaftSession<C, R> in, long sequence, CompletableFuture<Outcome<R>> asked) {
+    return asked.whenComplete(
+        (outcome, thrown) -> {
+          if (!(outcome instanceof Outcome.Committed)) {
+            in.forget(sequence);
+          }
+        });
+  }
+
+  private void askAgain(RaftSession<C, R> in, long sequence, @Nullable RecordedCall<C> call) {
+    if (call == null) {
+      return;
+    }
+    FaultFreeCallListener.Asked asked = history.inCalm(Kind.REPEATED, slot);
+    service.commands().serial(call.serial());
+    CompletableFuture<?> unused =
+        in.propose(sequence, call.value())
+            .whenComplete(
+                (outcome, thrown) -> {
+                  in.forget(sequence);
+                  if (!life.isDead()) {
+                    history.returnedAgain(call, outcome);
+                    if (asked != null) {
+                      asked.ended(outcome);
+                    }
+                  }
+                });
+  }
+}

@@ -1,0 +1,262 @@
+package io.bowline.raft.testkit.cluster;
+
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Member.Role;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
+import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds changes of one kind that fit a membership, and sets up the machines that are to come in.
+ */
+public final class MembershipChangeGenerator {
+  private static final List<MembershipChangeKind> PARTS =
+      List.of(
+          MembershipChangeKind.ADD,
+          MembershipChangeKind.ADD_LEARNER,
+          MembershipChangeKind.PROMOTE,
+          MembershipChangeKind.DEMOTE,
+          MembershipChangeKind.REMOVE,
+          MembershipChangeKind.REMOVE_LEARNER,
+          MembershipChangeKind.REPLACE,
+          MembershipChangeKind.MOVE,
+          MembershipChangeKind.DESCRIBE,
+          MembershipChangeKind.SET);
+
+  private final Cluster cluster;
+  private final Membership base;
+  private final Prng random;
+  private final List<MemberChange> changes = new ArrayList<>();
+
+  /** The slots of those of whom a change speaks already, and of those that none may. */
+  private final List<Integer> taken = new ArrayList<>();
+
+  private final List<Integer> newcomers = new ArrayList<>();
+  private int subject = -1;
+
+  public MembershipChangeGenerator(Cluster cluster, Membership base, Prng random) {
+    this.cluster = cluster;
+    this.base = base;
+    this.random = random;
+  }
+
+  /** No change speaks of that node. */
+  public MembershipChangeGenerator without(int slot) {
+    taken.add(slot);
+    return this;
+  }
+
+  /** Empty if none has fitted. */
+  public List<MemberChange> changes() {
+    return changes;
+  }
+
+  /** The machines that have got an empty disk; nobody has started them. */
+  public List<Integer> newcomers() {
+    return newcomers;
+  }
+
+  /** The slot of the node under change, the last one of several; negative if there is none. */
+  public int subject() {
+    return subject;
+  }
+
+  /** Adds a change of that kind, if one fits. */
+  public MembershipChangeGenerator draw(MembershipChangeKind kind) {
+    switch (kind) {
+      case ADD -> newcomer(id -> new MemberChange.AddVoter(id, Names.address(id)));
+      case ADD_LEARNER -> newcomer(id -> new MemberChange.AddLearner(id, Names.address(id)));
+      case PROMOTE ->
+          member(member -> is(member, Role.LEARNER) && !isLost(member), MemberChange.Promote::new);
+      case DEMOTE -> member(this::mayStopVoting, MemberChange.Demote::new);
+      case REMOVE -> member(this::mayStopVoting, MemberChange.Remove::new);
+      case REMOVE_LEARNER ->
+          member(member -> is(member, Role.LEARNER), MemberChange.RemoveLearner::new);
+      case REPLACE -> replace(pick(this::isSingle));
+      case REPLACE_SAME_ID -> replaceSameId();
+      case MOVE -> member(this::isSingle, this::move);
+      case DESCRIBE -> member(this::isSingle, this::describe);
+      case SET -> set();
+      case SEVERAL ->
+          IntStream.range(0, 3).forEach(i -> draw(PARTS.get(random.nextInt(PARTS.size()))));
+      case ADD_REMOVED -> addRemoved();
+      case NONSENSE -> nonsense();
+    }
+    return this;
+  }
+
+  private boolean isLost(Member member) {
+    return cluster.protocol().budget().isLost(member);
+  }
+
+  /** An id that stands twice is in the midst of a replacement. */
+  private boolean isSingle(Member member) {
+    return base.members().stream().filter(other -> other.id().equals(member.id())).count() == 1;
+  }
+
+  private boolean is(Member member, Role role) {
+    return member.role() == role && isSingle(member);
+  }
+
+  /** Small groups seldom shrink, or most runs would end as one of them. */
+  private boolean mayStopVoting(Member member) {
+    long going =
+        changes.stream()
+            .filter(
+                change ->
+                    change instanceof MemberChange.Demote || change instanceof MemberChange.Remove)
+            .count();
+    long voters = ReferenceQuorum.incoming(base).size() - going;
+    return is(member, Role.VOTER) && (voters > 2 || (voters == 2 && random.nextInt(3) == 0));
+  }
+
+  /** One that is lost or leads is meant more often than chance would have it. */
+  private @Nullable Member pick(Predicate<Member> fits) {
+    List<Member> some =
+        base.members().stream()
+            .filter(member -> !taken.contains(Names.slot(member.id())) && fits.test(member))
+            .toList();
+    List<Member> meant =
+        some.stream()
+            .filter(member -> isLost(member) || Names.slot(member.id()) == cluster.leaderSlot())
+            .toList();
+    List<Member> among = meant.isEmpty() || random.nextInt(3) > 0 ? some : meant;
+    return among.isEmpty() ? null : among.get(random.nextInt(among.size()));
+  }
+
+  private void member(Predicate<Member> fits, Function<NodeId, MemberChange> change) {
+    Member member = pick(fits);
+    if (member != null) {
+      add(Names.slot(member.id()), change.apply(member.id()));
+    }
+  }
+
+  private void add(int slot, MemberChange change) {
+    taken.add(slot);
+    subject = slot;
+    changes.add(change);
+  }
+
+  /** A spare machine first: one that was removed stays around as long as may be. */
+  private void newcomer(Function<NodeId, MemberChange> change) {
+    List<SimulatedNode> free =
+        cluster.nodes().stream()
+            .filter(node -> !taken.contains(node.slot()) && cluster.operators().isFree(node.slot()))
+            .toList();
+    if (!free.isEmpty()) {
+      int slot =
+          free.stream()
+              .filter(node -> !node.script().isInstalled())
+              .findFirst()
+              .orElse(free.get(random.nextInt(free.size())))
+              .slot();
+      install(slot);
+      add(slot, change.apply(cluster.id(slot)));
+    }
+  }
+
+  private void install(int slot) {
+    DiskCopy renewed = random.nextInt(3) == 0 ? DiskCopy.renewed(cluster, slot, random) : null;
+    if (renewed == null) {
+      cluster.node(slot).script().install(random.nextInt(4) > 0);
+    } else {
+      cluster.node(slot).script().install(renewed, true);
+      cluster
+          .simulation()
+          .marks()
+          .hitIf(renewed.log().last() > 0, MembershipCoverage.RENEWED_WITH_ITS_LOG);
+    }
+    newcomers.add(slot);
+  }
+
+  /** Another machine takes that member's place, if one is free. */
+  public MembershipChangeGenerator replace(@Nullable Member old) {
+    if (old != null) {
+      taken.add(Names.slot(old.id()));
+      newcomer(id -> new MemberChange.Replace(old.id(), id, Names.address(id)));
+    }
+    return this;
+  }
+
+  private void replaceSameId() {
+    Member old = pick(member -> isLost(member) && member.equals(base.member(member.id())));
+    if (old == null) {
+      old = pick(member -> isSingle(member) && cluster.maySpoil(Names.slot(member.id())));
+      if (old == null) {
+        return;
+      }
+      cluster.protocol().spoilt(Names.slot(old.id()));
+    }
+    int slot = Names.slot(old.id());
+    if (cluster.operators().mayBeEmptied(slot) && isSingle(old)) {
+      install(slot);
+    } else if (cluster.protocol().isSpoilt(slot)) {
+      return;
+    }
+    add(slot, new MemberChange.Replace(old.id(), old.id(), old.address()));
+  }
+
+  private MemberChange move(NodeId id) {
+    Member member = base.member(id);
+    boolean isAtHome = member != null && member.address().equals(Names.address(id));
+    return new MemberChange.Move(id, isAtHome ? Names.alias(Names.slot(id)) : Names.address(id));
+  }
+
+  private MemberChange describe(NodeId id) {
+    return new MemberChange.Describe(
+        id, 1 + random.nextInt(9), List.of("rack " + random.nextInt(1_000_000)));
+  }
+
+  private void set() {
+    if (changes.stream().noneMatch(MemberChange.Settings.class::isInstance)) {
+      boolean loosens = random.nextInt(4) == 0 && !base.settings().equals(GroupSettings.defaults());
+      GroupSettings next =
+          loosens ? GroupSettings.defaults() : ClusterSettings.tightSessions(random);
+      Prng leases = random.split("leases " + next);
+      changes.add(
+          new MemberChange.Settings(
+              leases.nextBoolean() ? ClusterSettings.withLeases(next, leases) : next));
+    }
+  }
+
+  private void addRemoved() {
+    for (int slot = 0; slot < cluster.size() && changes.isEmpty(); slot++) {
+      if (cluster.protocol().foundings().removedAt(slot) > 0) {
+        add(slot, new MemberChange.AddLearner(cluster.id(slot), Names.address(slot)));
+      }
+    }
+  }
+
+  private void nonsense() {
+    int slot = random.nextInt(cluster.size());
+    NodeId id = cluster.id(slot);
+    NodeId other = cluster.id(random.nextInt(cluster.size()));
+    List<MemberChange> all =
+        new ArrayList<>(
+            List.of(
+                new MemberChange.AddVoter(id, Names.address(id)),
+                new MemberChange.AddLearner(id, Names.address(other)),
+                new MemberChange.Promote(id),
+                new MemberChange.Demote(id),
+                new MemberChange.Remove(id),
+                new MemberChange.RemoveLearner(id),
+                new MemberChange.Replace(other, id, Names.address(id)),
+                new MemberChange.Move(id, Names.address(id))));
+    Member there = base.member(other);
+    if (there != null && !other.equals(id)) {
+      all.add(new MemberChange.Move(id, there.address()));
+    }
+    add(slot, all.get(random.nextInt(all.size())));
+  }
+}

@@ -1,0 +1,77 @@
+package io.bowline.raft.testkit.cluster;
+
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Member.Role;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.MembershipOutcome.Conflict;
+import io.bowline.raft.model.MembershipOutcome.Done;
+import io.bowline.raft.model.MembershipOutcome.Reason;
+import io.bowline.raft.model.MembershipOutcome.Refused;
+import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
+import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
+import io.bowline.raft.testkit.simulation.Marks;
+import java.util.Map;
+
+/** The rare events that the outcomes of wishes show. */
+final class MembershipCoverageRecorder {
+  private static final Map<Reason, MembershipCoverage> REFUSALS =
+      Map.of(
+          Reason.RUNNING,
+          MembershipCoverage.WISH_MET_ANOTHER,
+          Reason.CANCELLED,
+          MembershipCoverage.WISH_CANCELLED,
+          Reason.NOT_REACHED,
+          MembershipCoverage.NEWCOMER_NOT_REACHED,
+          Reason.NOT_CAUGHT_UP,
+          MembershipCoverage.LEARNER_NOT_CAUGHT_UP,
+          Reason.NO_QUORUM,
+          MembershipCoverage.NO_QUORUM_OF_NEW_VOTERS,
+          Reason.REMOVED,
+          MembershipCoverage.REMOVED_DIRECTORY_REFUSED);
+
+  private MembershipCoverageRecorder() {}
+
+  static void told(
+      Cluster cluster,
+      RequestedMembershipChange wish,
+      int leader,
+      MembershipOutcome told,
+      boolean wasUncertain) {
+    Marks marks = cluster.simulation().marks();
+    marks.hitIf(told instanceof Conflict, MembershipCoverage.WISH_IN_CONFLICT);
+    MembershipCoverage refusal = told instanceof Refused no ? REFUSALS.get(no.reason()) : null;
+    if (refusal != null) {
+      marks.hit(refusal);
+    }
+    if (told instanceof Done done) {
+      Member self = done.membership().member(cluster.id(leader));
+      marks.hitIf(self == null, MembershipCoverage.LEADER_REMOVED);
+      marks.hitIf(self != null && self.role() == Role.LEARNER, MembershipCoverage.LEADER_DEMOTED);
+      marks.hitIf(wasUncertain, MembershipCoverage.DONE_WHEN_ASKED_AGAIN);
+      marks.hitIf(wish.changes().size() > 1, MembershipCoverage.SEVERAL_AT_ONCE);
+      wish.changes().forEach(change -> done(marks, wish, change));
+    }
+  }
+
+  private static void done(Marks marks, RequestedMembershipChange wish, MemberChange change) {
+    marks.hitIf(change instanceof MemberChange.AddVoter, MembershipCoverage.VOTER_ADDED);
+    marks.hitIf(change instanceof MemberChange.AddLearner, MembershipCoverage.LEARNER_ADDED);
+    marks.hitIf(change instanceof MemberChange.Promote, MembershipCoverage.PROMOTED);
+    marks.hitIf(change instanceof MemberChange.Demote, MembershipCoverage.DEMOTED);
+    marks.hitIf(change instanceof MemberChange.Remove, MembershipCoverage.VOTER_REMOVED);
+    marks.hitIf(change instanceof MemberChange.RemoveLearner, MembershipCoverage.LEARNER_REMOVED);
+    marks.hitIf(change instanceof MemberChange.Move, MembershipCoverage.MOVED);
+    marks.hitIf(change instanceof MemberChange.Describe, MembershipCoverage.DESCRIBED);
+    marks.hitIf(
+        change instanceof MemberChange.Settings set
+            && set.settings().maxSessions() < wish.base().settings().maxSessions(),
+        MembershipCoverage.BOUNDS_FELL);
+    if (change instanceof MemberChange.Replace replace) {
+      marks.hit(
+          replace.old().equals(replace.id())
+              ? MembershipCoverage.REPLACED_BY_ITS_NEW_DIRECTORY
+              : MembershipCoverage.REPLACED);
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package io.bowline.raft.testkit.cluster;
+
+import io.bowline.raft.Snapshottable;
+import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
+import io.bowline.raft.testkit.checks.StateCallMark;
+import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
+import io.bowline.raft.testkit.service.ForeignCode;
+import io.bowline.raft.testkit.service.Ledger;
+import io.bowline.raft.testkit.service.Replica;
+import io.bowline.raft.testkit.service.Seam;
+import io.bowline.raft.testkit.simulation.Marks;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+
+/**
+ * A replica with snapshots; each begins with the index that it stands for, and the state's hash.
+ */
+class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implements Snapshottable {
+  private final ServiceRunContext<C, R> service;
+  private final int slot;
+  private final Replica<C, R> replica;
+  private final Snapshottable state;
+  private final ForeignCode foreign;
+  private final Marks marks;
+
+  ObservedSnapshotMachine(
+      Cluster cluster,
+      ServiceRunContext<C, R> service,
+      int slot,
+      Replica<C, R> replica,
+      Snapshottable state,
+      ForeignCode foreign) {
+    super(cluster, service, slot, replica, foreign);
+    this.service = service;
+    this.slot = slot;
+    this.replica = replica;
+    this.state = state;
+    this.foreign = foreign;
+    this.marks = cluster.simulation().marks();
+  }
+
+  @Override
+  public StateSnapshot snapshot() throws Exception {
+    foreign.called(Seam.SNAPSHOT);
+    service.count(StateCallMark.SERVICE_SNAPSHOT);
+    return new Written(state.snapshot(), lastIndex(), replica.stateHash());
+  }
+
+  @Override
+  public void restore(InputStream from) throws Exception {
+    foreign.appliesFrom(); // what is thrown here ends the node
+    try {
+      foreign.called(Seam.RESTORE);
+      DataInputStream in = new DataInputStream(from);
+      long index = in.readLong();
+      long hash = in.readLong();
+      service.count(StateCallMark.SERVICE_RESTORE);
+      state.restore(in);
+      marks.hit(SnapshotCoverage.STATE_RESTORED);
+      marks.hitIf(lastIndex() > 0, SnapshotCoverage.STATE_REPLACED);
+      restored(index);
+      // The reference hash is taken in reply(), and a user's machine may change state after that.
+      if (service.application() instanceof Ledger) {
+        service.ghost().restored(slot, index, replica.stateHash());
+      }
+      if (replica.stateHash() != hash) {
+        throw service
+            .simulation()
+            .failure("SNAPSHOT_IS_STATE", "n" + (slot + 1) + " restored another state at " + index);
+      }
+    } finally {
+      foreign.appliesNoMore();
+    }
+  }
+
+  /** The state at one index. */
+  private final class Written implements StateSnapshot {
+    private final StateSnapshot snapshot;
+    private final long index;
+    private final long hash;
+
+    Written(StateSnapshot snapshot, long index, long hash) {
+      this.snapshot = snapshot;
+      this.index = index;
+      this.hash = hash;
+    }
+
+    @Override
+    public void writeTo(OutputStream to) throws Exception {
+      foreign.called(Seam.WRITE_SNAPSHOT);
+      DataOutputStream out = new DataOutputStream(to);
+      out.writeLong(index);
+      out.writeLong(hash);
+      snapshot.writeTo(out);
+      marks.hit(SnapshotCoverage.SNAPSHOT_TAKEN);
+    }
+
+    @Override
+    public void close() throws IOException {
+      snapshot.close();
+    }
+  }
+}

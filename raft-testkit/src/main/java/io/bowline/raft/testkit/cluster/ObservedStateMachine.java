@@ -1,0 +1,165 @@
+package io.bowline.raft.testkit.cluster;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.DurableState;
+import io.bowline.raft.Snapshottable;
+import io.bowline.raft.StateMachine;
+import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
+import io.bowline.raft.testkit.checks.model.ReferenceLog;
+import io.bowline.raft.testkit.service.ForeignCode;
+import io.bowline.raft.testkit.service.Replica;
+import io.bowline.raft.testkit.service.Seam;
+import io.bowline.raft.testkit.simulation.ProcessDied;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A replica on one node in one life; the ghost outside is told of each command and its reply. */
+class ObservedStateMachine<C, R> implements StateMachine<C, R> {
+  private final ServiceRunContext<C, R> service;
+  private final Cluster cluster;
+  private final int slot;
+  private final Replica<C, R> replica;
+  private final ForeignCode foreign;
+  private long lastIndex;
+
+  ObservedStateMachine(
+      Cluster cluster,
+      ServiceRunContext<C, R> service,
+      int slot,
+      Replica<C, R> replica,
+      ForeignCode foreign) {
+    this.foreign = foreign;
+    this.cluster = cluster;
+    this.service = service;
+    this.slot = slot;
+    this.replica = replica;
+  }
+
+  /** Wraps the replica of a starting node, keeping its optional interfaces. */
+  static <C, R> ObservedStateMachine<C, R> of(
+      Cluster cluster, ServiceRunContext<C, R> service, int slot, ForeignCode foreign) {
+    if (cluster.protocol().isSpoilt(slot)) {
+      service.discardState(slot); // A damaged log may end before the state does.
+    }
+    Replica<C, R> replica = service.replica(slot);
+    if (replica instanceof DurableState state) {
+      return new WatchedDurableState<>(cluster, service, slot, replica, state, foreign);
+    }
+    return replica instanceof Snapshottable state
+        ? new ObservedSnapshotMachine<>(cluster, service, slot, replica, state, foreign)
+        : new ObservedStateMachine<>(cluster, service, slot, replica, foreign);
+  }
+
+  /** It has the state of a snapshot now. */
+  void restored(long index) {
+    lastIndex = index;
+  }
+
+  /** The index of the last command that it replied to. */
+  long lastIndex() {
+    return lastIndex;
+  }
+
+  @Override
+  public void apply(CommittedBatch<C, R> batch) throws Exception {
+    foreign.appliesFrom();
+    try {
+      replica.apply(new Watched(batch));
+    } finally {
+      foreign.appliesNoMore();
+    }
+  }
+
+  @Override
+  public R query(C query) throws Exception {
+    foreign.called(Seam.QUERY);
+    R answer = replica.query(query);
+    checkInvariant();
+    return answer;
+  }
+
+  /** Returns the records that the replica must store for the given changes of the library. */
+  List<StateRecord> recordsToStore(List<StateRecord> changes) {
+    return changes;
+  }
+
+  private void checkInvariant() {
+    try {
+      replica.checkInvariant();
+    } catch (ProcessDied died) {
+      throw died;
+    } catch (RuntimeException | Error broken) {
+      throw service
+          .simulation()
+          .failure("INVARIANT", "n" + (slot + 1) + " at " + lastIndex + ": " + broken.getMessage());
+    }
+  }
+
+  /** A batch whose replies are heard. */
+  private final class Watched implements CommittedBatch<C, R> {
+    private final CommittedBatch<C, R> batch;
+    private @Nullable C command;
+    private long serial;
+    private long checksum;
+
+    Watched(CommittedBatch<C, R> batch) {
+      this.batch = batch;
+    }
+
+    @Override
+    public boolean next() {
+      command = null;
+      foreign.called(Seam.APPLY);
+      return batch.next();
+    }
+
+    @Override
+    public long index() {
+      return batch.index();
+    }
+
+    @Override
+    public long timeNanos() {
+      return batch.timeNanos();
+    }
+
+    @Override
+    public int applicationLevel() {
+      return batch.applicationLevel();
+    }
+
+    @Override
+    public List<StateRecord> records() {
+      return recordsToStore(batch.records());
+    }
+
+    @Override
+    public C command() {
+      C decoded = batch.command();
+      command = decoded;
+      serial = service.commands().decodedSerial();
+      checksum = service.commands().decodedChecksum();
+      return decoded;
+    }
+
+    @Override
+    public void reply(R reply) {
+      C applied = command == null ? command() : command;
+      long index = batch.index();
+      if (index <= lastIndex) {
+        throw new IllegalStateException("index " + index + " comes behind " + lastIndex);
+      }
+      lastIndex = index;
+      ReferenceLog.Applied entry =
+          new ReferenceLog.Applied(index, batch.timeNanos(), serial, checksum, replica.stateHash());
+      boolean first = index > service.ghost().lastIndex();
+      service.ghost().applied(slot, entry, applied, reply);
+      checkInvariant();
+      if (first && service == cluster.service()) {
+        cluster.applied(slot, service.history().askerOf(serial));
+      }
+      batch.reply(reply);
+    }
+  }
+}

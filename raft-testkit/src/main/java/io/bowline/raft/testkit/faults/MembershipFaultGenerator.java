@@ -1,0 +1,72 @@
+package io.bowline.raft.testkit.faults;
+
+import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.cluster.MembershipChangeKind;
+import io.bowline.raft.testkit.faults.MemberFault.Trouble;
+import io.bowline.raft.testkit.simulation.Prng;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Draws what operators do to the membership; a part of {@link FaultGenerator}. */
+final class MembershipFaultGenerator {
+  private static final long SECOND = 1_000_000_000L;
+
+  /** What changes the voters stands twice. */
+  private static final List<MembershipChangeKind> KINDS =
+      Stream.concat(
+              Stream.of(MembershipChangeKind.values()),
+              Stream.of(
+                  MembershipChangeKind.ADD,
+                  MembershipChangeKind.PROMOTE,
+                  MembershipChangeKind.REMOVE,
+                  MembershipChangeKind.REPLACE))
+          .toList();
+
+  /** The last one spares most wishes: it strikes those that remove somebody, within the budget. */
+  private static final List<Trouble> OFTEN = List.of(Trouble.LEADER_DIES, Trouble.BACK_AS_COPY);
+
+  private final FaultGenerator mix;
+  private final Nemesis nemesis;
+  private final Cluster cluster;
+  private final Prng random;
+
+  MembershipFaultGenerator(FaultGenerator mix, Nemesis nemesis, Cluster cluster, Prng random) {
+    this.nemesis = nemesis;
+    this.mix = mix;
+    this.cluster = cluster;
+    this.random = random;
+  }
+
+  void begin() {
+    long mean = random.logUniform(3 * SECOND, 15 * SECOND);
+    mix.plague(
+        random.nextInt(6) == 0, mean, () -> new OperatorFault.Demote(mix.anyNode()), 0.5, 10);
+    mix.plague(random.nextInt(4) == 0, mean, () -> new OperatorFault.LoneMove(mix.anyNode()), 3, 8);
+    mix.once(random.nextInt(12) == 0, 6 * SECOND, MemberFault.LastOfTwo::new, 8, 12);
+    boolean hasSpares = cluster.size() > cluster.protocol().foundings().founders();
+    mix.plague(
+        hasSpares || random.nextInt(6) == 0,
+        random.logUniform(SECOND, 4 * SECOND),
+        this::change,
+        1,
+        6);
+    mix.once(
+        hasSpares && random.nextInt(3) == 0,
+        5 * SECOND,
+        () -> new MemberFault.Exodus(random.nextLong(1L << 32)),
+        10,
+        20);
+    if (hasSpares && random.nextInt(4) == 0) {
+      int off = random.nextInt(3);
+      nemesis.strike(new MemberFault.Unguarded(off == 0, off == 1), FaultGenerator.WHOLE_RUN);
+    }
+  }
+
+  private Fault change() {
+    Trouble[] all = Trouble.values();
+    Trouble often = OFTEN.get(random.nextInt(OFTEN.size()));
+    Trouble trouble = random.nextInt(5) < 2 ? often : all[random.nextInt(all.length)];
+    return new MemberFault.Change(
+        KINDS.get(random.nextInt(KINDS.size())), trouble, random.nextLong(1L << 32));
+  }
+}

@@ -1,0 +1,64 @@
+package io.bowline.raft.testkit.faults;
+
+import io.bowline.raft.testkit.cluster.ClusterSettings;
+import io.bowline.raft.testkit.simulation.Prng;
+
+/** Draws the storms of {@link TimingStorm}; a part of {@link FaultGenerator}. */
+final class TimingFaultGenerator {
+  private static final long SECOND = 1_000_000_000L;
+  private static final long MILLI = 1_000_000L;
+
+  private final FaultGenerator mix;
+  private final Nemesis nemesis;
+  private final Prng random;
+
+  TimingFaultGenerator(FaultGenerator mix, Nemesis nemesis, Prng random) {
+    this.mix = mix;
+    this.nemesis = nemesis;
+    this.random = random;
+  }
+
+  void begin() {
+    if (oneIn(12)) { // before anybody starts
+      nemesis.strike(new TimingStorm.FirstLeaderAlone(), 15 * SECOND);
+    }
+    if (oneIn(16)) { // what is written asks for a look at all deadlines, for a while
+      long stands = random.logUniform(7 * SECOND, 9 * SECOND);
+      nemesis.strike(new TimingStorm.OnlyReads(stands), random.nextLong(15 * SECOND, 25 * SECOND));
+    }
+    mix.plague(oneIn(8), draw(3, 15), this::lateReadBack, 4, 8);
+    // what is prepared lasts for a while
+    mix.once(oneIn(6), draw(1, 8), () -> new TimingStorm.HeldForRoom(mix.anyNode()), 10, 30);
+    mix.plague(oneIn(8), draw(3, 15), this::lateVoteRequest, 4, 8);
+    mix.plague(oneIn(8), draw(3, 15), this::apartDeadlines, 6, 10);
+    mix.plague(oneIn(8), draw(3, 15), this::repairFails, 4, 8);
+    mix.once(oneIn(10), 8 * SECOND, () -> new TimingStorm.OverwriteInForce(4 * SECOND), 4, 5);
+  }
+
+  private boolean oneIn(int seeds) {
+    return random.nextInt(seeds) == 0;
+  }
+
+  private long draw(int lowSeconds, int highSeconds) {
+    return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
+  }
+
+  private Fault lateReadBack() {
+    return new TimingStorm.LateReadBack(
+        random.logUniform(500 * MILLI, 3 * SECOND),
+        random.logUniform(500 * MILLI, 2 * SECOND),
+        random.nextInt(ClusterSettings.MAX_NODES));
+  }
+
+  private Fault lateVoteRequest() {
+    return new TimingStorm.LateVoteRequest(random.logUniform(MILLI, 300 * MILLI));
+  }
+
+  private Fault repairFails() {
+    return new TimingStorm.RepairFails(random.logUniform(100 * MILLI, 2 * SECOND));
+  }
+
+  private Fault apartDeadlines() {
+    return new TimingStorm.ApartDeadlines(random.logUniform(500 * MILLI, 6 * SECOND));
+  }
+}

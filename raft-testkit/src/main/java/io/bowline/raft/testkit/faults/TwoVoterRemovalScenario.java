@@ -1,0 +1,100 @@
+package io.bowline.raft.testkit.faults;
+
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome.Done;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
+import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.cluster.OperatorRequest;
+import io.bowline.raft.testkit.simulation.Names;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The steps of {@link MemberFault.LastOfTwo}. */
+final class TwoVoterRemovalScenario {
+  private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+  /** Its last entry is on its own disk by then. */
+  private static final long FORCED_NANOS = 200_000_000L;
+
+  private final Cluster cluster;
+  private final int leader;
+  private final List<NodeId> others;
+  private final ScenarioFaultInjector storm;
+  private final Consumer<MembershipAt> watcher = this::appended;
+
+  private TwoVoterRemovalScenario(Cluster cluster, int leader, List<NodeId> others) {
+    this.cluster = cluster;
+    this.leader = leader;
+    this.others = others;
+    this.storm = new ScenarioFaultInjector(cluster, leader);
+  }
+
+  /** Returns what ends it where it is. */
+  static Runnable begin(Cluster cluster) {
+    Membership now = cluster.protocol().members().committed();
+    int leader = cluster.leaderSlot();
+    if (now == null || leader < 0) {
+      return () -> {};
+    }
+    List<NodeId> others =
+        ReferenceQuorum.incoming(now).stream()
+            .map(Member::id)
+            .filter(id -> Names.slot(id) != leader)
+            .toList();
+    TwoVoterRemovalScenario steps = new TwoVoterRemovalScenario(cluster, leader, others);
+    if (!others.isEmpty()) {
+      steps.ask(steps.all(MemberChange.Demote::new), steps::leaderGoes);
+    }
+    return steps::end;
+  }
+
+  /** Of all others but the one that stays. */
+  private List<MemberChange> all(Function<NodeId, MemberChange> change) {
+    return others.stream().skip(1).map(change).toList();
+  }
+
+  private void ask(List<MemberChange> changes, Runnable next) {
+    OperatorRequest errand = cluster.operators().ask(changes, PATIENCE);
+    if (errand != null) {
+      errand.then(outcome -> storm.later(0, outcome instanceof Done ? next : this::end));
+    } else if (changes.isEmpty()) {
+      next.run();
+    }
+  }
+
+  private void leaderGoes() {
+    cluster.protocol().members().watch(watcher);
+    List<MemberChange> back = new ArrayList<>(all(MemberChange.Promote::new));
+    back.add(new MemberChange.Promote(cluster.id(leader)));
+    ask(List.of(new MemberChange.Demote(cluster.id(leader))), () -> ask(back, this::end));
+  }
+
+  private void appended(MembershipAt entry) {
+    if (!entry.membership().isJoint()) {
+      cluster.protocol().members().unwatch(watcher);
+      storm.later(0, () -> storm.cutFromAll(true));
+      storm.later(FORCED_NANOS, this::startAnew);
+    }
+  }
+
+  private void startAnew() {
+    cluster.crash(leader);
+    for (int other = 0; other < cluster.size(); other++) {
+      cluster.network().breakBetween(leader, other);
+    }
+    storm.cutFromAll(false);
+    cluster.restart(leader);
+  }
+
+  private void end() {
+    cluster.protocol().members().unwatch(watcher);
+    storm.end();
+  }
+}

@@ -1,0 +1,109 @@
+package io.bowline.raft.testkit.groups;
+
+import io.bowline.raft.multigroup.HostMessage;
+import io.bowline.raft.testkit.simulation.Names;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Checks each decision of a balancer as it goes on the wire (protocol 38). */
+final class LeaderBalanceChecks {
+  private static final long SECOND = 1_000_000_000L;
+
+  private record Decided(HostMessage.Move move, long at) {}
+
+  private final MultiGroupCluster world;
+
+  /** By the slot of the host that has decided them, in this life of it. */
+  private final Map<Integer, List<Decided>> decided = new TreeMap<>();
+
+  private final Set<HostMessage.Move> ended = new LinkedHashSet<>();
+  private int count;
+
+  /** Since then no fault has cut a host off: all agree on who decides. */
+  long wholeSince = Long.MAX_VALUE;
+
+  LeaderBalanceChecks(MultiGroupCluster world) {
+    this.world = world;
+  }
+
+  /** Of the moves that were decided. */
+  int count() {
+    return count;
+  }
+
+  void started(int slot) {
+    decided.remove(slot);
+  }
+
+  void said(int slot, HostMessage word) {
+    if (word instanceof HostMessage.Moved moved) {
+      ended.add(moved.move());
+      world.simulation.marks().hitIf(moved.nextTerm() > 0, MultiGroupCoverage.LEADERSHIP_BALANCED);
+    } else if (word instanceof HostMessage.Move move) {
+      List<Decided> own = decided.computeIfAbsent(slot, any -> new ArrayList<>());
+      Decided now = new Decided(move, world.simulation.now());
+      if (!own.contains(now)) { // it is told to each host
+        check(slot, now, own);
+        own.add(now);
+        count++;
+        ended.remove(move);
+      }
+    }
+  }
+
+  private void check(int slot, Decided now, List<Decided> before) {
+    String what = Names.id(slot) + " decides " + now.move();
+    for (Decided earlier : before) {
+      long ago = now.at() - earlier.at();
+      require(
+          ended.contains(earlier.move()) || ago > 9 * SECOND,
+          "ONE_MOVE_AT_A_TIME",
+          what + " while " + earlier.move() + " runs");
+      require(
+          !earlier.move().group().equals(now.move().group()) || ago > 59 * SECOND,
+          "MOVED_GROUP_STAYS",
+          what + " " + ago / SECOND + " s behind its last move");
+    }
+    // it has been heard to live within 6 s, by a look that is at most 2 s old; a word may have been
+    // held
+    boolean isWhole = now.at() - 10 * SECOND > wholeSince;
+    require(
+        !isWhole || world.hosts.get(Names.slot(now.move().to())).downNanos() < 9 * SECOND,
+        "MOVE_TO_THE_LIVING",
+        what);
+    require(
+        !isWhole || world.hosts.subList(0, slot).stream().allMatch(lower -> lower.downNanos() > 0),
+        "LOWEST_DECIDES",
+        what);
+  }
+
+  private void require(boolean holds, String check, String what) {
+    if (!holds) {
+      throw world.simulation.failure(check, what);
+    }
+  }
+
+  /**
+   * A group whose leader leads two more than another of its members that runs; null if there is
+   * none.
+   */
+  @Nullable ReferenceGroup uneven() {
+    int[] led = new int[world.hosts.size()];
+    world.groups.values().forEach(group -> world.leaders(group).forEach(slot -> led[slot]++));
+    for (ReferenceGroup group : world.groups.values()) {
+      for (int leader : world.leaders(group)) {
+        if (group.slots.stream()
+            .anyMatch(
+                slot -> world.hosts.get(slot).downNanos() == 0 && led[leader] - led[slot] >= 2)) {
+          return group;
+        }
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,73 @@
+package io.bowline.raft.testkit.groups;
+
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.testkit.network.NetworkSettings;
+import io.bowline.raft.testkit.network.SimulatedNetwork;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/** Three to five hosts and their groups, drawn by a seed. The first group is on all hosts. */
+final class MultiGroupCluster {
+  static final GroupId EVERYWHERE = GroupId.of("g0");
+
+  final Simulation simulation;
+  final SimulatedNetwork network;
+  final List<SimulatedHost> hosts = new ArrayList<>();
+  final Map<GroupId, ReferenceGroup> groups = new TreeMap<>();
+  final LeaderBalanceChecks moves = new LeaderBalanceChecks(this);
+  final StalledRequests stalled = new StalledRequests();
+
+  /** When a group last sent a message. */
+  long spokeAt;
+
+  MultiGroupCluster(Simulation simulation) {
+    this.simulation = simulation;
+    Prng random = simulation.random("many groups");
+    int size = random.nextInt(3, 6);
+    this.network =
+        new SimulatedNetwork(
+            simulation,
+            new NetworkSettings(
+                random.nextBoolean(), 250_000, random.logUniform(250_000, 10_000_000), 16 << 20),
+            size);
+    for (int slot = 0; slot < size; slot++) {
+      network.listen(Names.address(slot), slot);
+      hosts.add(new SimulatedHost(this, slot));
+    }
+    for (int number = (int) random.logUniform(3, 20); number >= 0; number--) {
+      List<Integer> slots = new ArrayList<>(IntStream.range(0, size).boxed().toList());
+      while (number > 0 && slots.size() > 3) {
+        slots.remove(random.nextInt(slots.size()));
+      }
+      GroupId id = GroupId.of("g" + number);
+      groups.put(id, new ReferenceGroup(simulation, id, slots));
+    }
+  }
+
+  ReferenceGroup group(GroupId id) {
+    return Objects.requireNonNull(groups.get(id));
+  }
+
+  /** The members that believe that they lead it. */
+  List<Integer> leaders(ReferenceGroup group) {
+    return group.slots.stream()
+        .filter(
+            slot -> {
+              RaftNode<?, ?> node = hosts.get(slot).node(group.id);
+              return node != null && node.isLeader();
+            })
+        .toList();
+  }
+
+  void after(long nanos, String what, Runnable action) {
+    simulation.world(simulation.now() + nanos, -1, what, () -> simulation.run(action));
+  }
+}

@@ -1,0 +1,25 @@
+package io.bowline.raft.testkit.groups;
+
+import io.bowline.raft.testkit.simulation.FaultArea;
+import io.bowline.raft.testkit.simulation.Mark;
+import java.util.List;
+
+/** The rare events of a world of many groups. */
+public enum MultiGroupCoverage implements Mark {
+  MANY_GROUPS_RAN,
+  LEADERS_BEFORE_A_TIMEOUT,
+  CALL_TO_A_GROUP_AT_REST,
+  LEADERSHIP_BALANCED,
+  SHARED_SEGMENT_FREED,
+  SHARED_LOG_POISONED,
+  GROUP_MADE_ANEW,
+  MEMBER_MOVED_TO_ANOTHER_HOST,
+  STALE_REQUEST_REFUSED,
+  CHANGE_OF_A_GROUP_AT_REST,
+  REST_WITHOUT_A_MEMBER;
+
+  @Override
+  public List<FaultArea> needs() {
+    return List.of(FaultArea.values());
+  }
+}

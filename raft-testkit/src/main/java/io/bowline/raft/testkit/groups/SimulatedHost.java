@@ -1,0 +1,272 @@
+package io.bowline.raft.testkit.groups;
+
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.GroupsOutcome;
+import io.bowline.raft.HostDirectory;
+import io.bowline.raft.RaftConfig;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftListener;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.runtime.exec.EnvironmentInjector;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.testkit.cluster.SimulatedEnvironment;
+import io.bowline.raft.testkit.disk.DiskTiming;
+import io.bowline.raft.testkit.disk.ProcessDisk;
+import io.bowline.raft.testkit.disk.SimulatedDisk;
+import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.SimulatedClock;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** One machine with a host directory, and the host that runs on it, life after life. */
+final class SimulatedHost {
+  static final long SEGMENT_BYTES = 64 << 10;
+  private static final Path DIRECTORY = Path.of("/data/host");
+  private static final long SECOND = 1_000_000_000L;
+
+  /** One life. */
+  static final class Running {
+    final Life life;
+    final ProcessDisk disk;
+    final SimulatedEnvironment environment;
+    final Map<GroupId, HashingStateMachine> replicas = new TreeMap<>();
+    final Set<GroupId> halted = new TreeSet<>();
+    final long failuresBefore;
+    @Nullable RaftHost host;
+    @Nullable HostDirectory directory;
+
+    Running(Life life, ProcessDisk disk, SimulatedEnvironment environment, long failuresBefore) {
+      this.life = life;
+      this.disk = disk;
+      this.environment = environment;
+      this.failuresBefore = failuresBefore;
+    }
+  }
+
+  final int slot;
+  final SimulatedDisk disk;
+  private final MultiGroupCluster world;
+  private final Simulation simulation;
+  private final Prng random;
+  private final SimulatedClock clock;
+  private @Nullable Running running;
+  private int lives;
+  private long diedAt;
+
+  /** From then on it only resumes. */
+  boolean hasBootstrapped;
+
+  /** It is not started again. */
+  boolean staysDown;
+
+  SimulatedHost(MultiGroupCluster world, int slot) {
+    this.world = world;
+    this.simulation = world.simulation;
+    this.slot = slot;
+    this.random = simulation.random("host " + slot);
+    DiskTiming timing =
+        new DiskTiming(random.split("timing"), random.logUniform(100_000, 10_000_000));
+    this.disk = new SimulatedDisk(random.split("disk"), timing.forces(simulation, slot));
+    this.clock = new SimulatedClock(random.nextLong(1L << 50), random.nextLong(-200, 201));
+  }
+
+  /** Null while it is down. */
+  @Nullable Running running() {
+    return running;
+  }
+
+  /** For how long it has been down; 0 if it runs. */
+  long downNanos() {
+    return running == null ? simulation.now() - diedAt : 0;
+  }
+
+  Map<GroupId, RaftNode<?, ?>> nodes() {
+    return running == null || running.host == null ? Map.of() : running.host.groups();
+  }
+
+  @SuppressWarnings("unchecked") // all are made by describe
+  @Nullable RaftNode<String, Long> node(GroupId group) {
+    return (RaftNode<String, Long>) nodes().get(group);
+  }
+
+  void start() {
+    if (running == null && !staysDown) {
+      Life life = new Life(slot, ++lives);
+      ProcessDisk files = disk.mount();
+      long delay = random.nextBoolean() ? 0 : 200_000;
+      SimulatedEnvironment environment =
+          new SimulatedEnvironment(
+              simulation, life, clock, files, random.split("life " + lives), delay, 0);
+      Running fresh = new Running(life, files, environment, disk.failures());
+      running = fresh;
+      simulation.run(() -> open(fresh));
+    }
+  }
+
+  private void open(Running fresh) {
+    RaftHost.Builder builder =
+        RaftHost.builder()
+            .cluster(Names.CLUSTER)
+            .node(Names.id(slot))
+            .transport(
+                new ObservedTransport(
+                    world, slot, world.network.transport(fresh.life, Names.address(slot))))
+            .cacheBytes(random.nextBoolean() ? 0 : 1 << 20)
+            .balanceLeaders();
+    EnvironmentInjector.enter(builder, fresh.environment);
+    try {
+      RaftHost host = builder.open();
+      fresh.host = host;
+      fresh.directory =
+          host.directory(
+              DIRECTORY,
+              StorageOptions.defaults().withSegmentBytes(SEGMENT_BYTES),
+              (on, id) -> describe(fresh, on, id));
+      openGroups();
+    } catch (RaftException e) {
+      refused(fresh, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Those that are not open. */
+  void openGroups() {
+    Running now = running;
+    if (now == null || now.directory == null) {
+      return;
+    }
+    Map<GroupId, Membership> initial = new TreeMap<>();
+    world.groups.values().stream()
+        .filter(group -> group.slots.contains(slot))
+        .forEach(group -> initial.put(group.id, group.initial()));
+    var unused =
+        (hasBootstrapped
+                ? now.directory.resumeAll(count -> {})
+                : now.directory.bootstrapOrResumeAll(initial, count -> {}))
+            .thenAccept(outcome -> opened(now, outcome));
+  }
+
+  private void opened(Running life, GroupsOutcome<GroupId> outcome) {
+    hasBootstrapped |= outcome.isDone();
+    outcome
+        .problems()
+        .forEach(
+            (id, problem) -> {
+              boolean isRace = problem.contains("open on this host") || problem.contains("in use");
+              if (!world.group(id).isGoing && !isRace) {
+                refused(life, problem);
+              }
+            });
+  }
+
+  /** Only a disk that fails is a reason to end; then the supervisor starts it again. */
+  private void refused(Running life, String problem) {
+    if (life.life.isDead()) {
+      return;
+    } else if (disk.failures() == life.failuresBefore) {
+      throw simulation.failure("GROUP_RUNS", Names.id(slot) + ": " + problem);
+    }
+    simulation.world(
+        simulation.now() + SECOND,
+        slot,
+        "is started again",
+        () -> {
+          if (!life.life.isDead()) {
+            crash();
+            start();
+          }
+        });
+  }
+
+  private GroupBuilder<?, ?> describe(Running life, RaftHost on, GroupId id) {
+    ReferenceGroup group = world.group(id);
+    HashingStateMachine replica = new HashingStateMachine(group, slot);
+    if (!on.groups().containsKey(id)) {
+      life.replicas.put(id, replica);
+    }
+    return on.group(id, replica)
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .config(RaftConfig.builder().proposalTimeout(Duration.ofSeconds(3)).build())
+        .snapshots(
+            SnapshotConfig.defaults().withEveryLogBytes(random.logUniform(4 << 10, 64 << 10)))
+        .listener(
+            new RaftListener() {
+              @Override
+              public void leadershipGained(long term) {
+                group.leads(slot, term);
+              }
+
+              @Override
+              public void halted(String reason) {
+                if (life.halted.add(id)
+                    && life.halted.size() == 1
+                    && reason.contains("a write to the log failed")) {
+                  requireAllHalt(life);
+                }
+                refused(life, reason);
+              }
+            });
+  }
+
+  /** host-directory O5: those that rest too, although they write nothing. */
+  private void requireAllHalt(Running life) {
+    simulation.marks().hit(MultiGroupCoverage.SHARED_LOG_POISONED);
+    List<RaftNode<?, ?>> served =
+        nodes().values().stream().filter(node -> node.leader() != null).toList();
+    simulation.world(
+        simulation.now() + SECOND / 2,
+        slot,
+        "all have halted",
+        () -> {
+          for (RaftNode<?, ?> node : served) {
+            if (!life.life.isDead()
+                && life.life.pausedUntil() < simulation.now() - SECOND
+                && node.leader() != null) {
+              throw simulation.failure(
+                  "POISON_HALTS_ALL",
+                  Names.id(slot) + " still serves " + node.group() + " from a log that has failed");
+            }
+          }
+        });
+  }
+
+  /** The process is gone, the machine is not. */
+  void crash() {
+    end();
+    disk.processCrash();
+  }
+
+  void powerCut(double survival) {
+    end();
+    disk.powerCut(survival);
+  }
+
+  private void end() {
+    Running ends = running;
+    if (ends != null) {
+      running = null;
+      diedAt = simulation.now();
+      ends.life.end();
+      ends.disk.die();
+      world.network.crashed(ends.life);
+    }
+  }
+
+  boolean hasFreedASegment() {
+    return !disk.list(DIRECTORY.resolve("log")).get(0).endsWith("01.log");
+  }
+}

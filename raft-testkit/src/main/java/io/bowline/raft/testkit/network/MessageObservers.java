@@ -1,0 +1,79 @@
+package io.bowline.raft.testkit.network;
+
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.simulation.Names;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Those who look on at what the machines of one group say; the neighbours are checked by what their
+ * clients see.
+ */
+public final class MessageObservers {
+  private final List<SimulatedNetwork.Observer> all = new ArrayList<>();
+
+  private @Nullable IntFunction<@Nullable Peer> directories;
+
+  /** Says which directory is on each machine: what is sent to another one of its id is not seen. */
+  public void directoriesAre(IntFunction<@Nullable Peer> known) {
+    directories = known;
+  }
+
+  /** A leader speaks to two directories of one id while one takes the other's place. */
+  boolean isGone(GroupId group, int slot, Peer directory) {
+    return directories != null
+        && group.equals(Names.GROUP)
+        && !directory.equals(directories.apply(slot));
+  }
+
+  void add(SimulatedNetwork.Observer observer) {
+    all.add(observer);
+  }
+
+  void remove(SimulatedNetwork.Observer observer) {
+    all.remove(observer);
+  }
+
+  void sent(GroupId group, int from, int to, Message message) {
+    if (group.equals(Names.GROUP)) {
+      for (SimulatedNetwork.Observer observer : all) {
+        observer.sent(from, to, message);
+      }
+    }
+  }
+
+  void refused(GroupId group, int from, int to, Message message) {
+    if (group.equals(Names.GROUP)) {
+      all.forEach(observer -> observer.refused(from, to, message));
+    }
+  }
+
+  /** They are shown what was meant, and told if something else is heard. */
+  void received(GroupId group, Life sender, int to, Message meant, boolean misheard) {
+    if (!group.equals(Names.GROUP)) {
+      return;
+    }
+    for (SimulatedNetwork.Observer observer : all) {
+      observer.received(sender.slot(), to, sender.isDead(), meant);
+      if (misheard) {
+        observer.misheard(sender.slot(), to);
+      }
+    }
+  }
+
+  void answered(int client, List<ClientReply> answers) {
+    for (ClientReply answer : answers) {
+      if (answer instanceof ClientReply.Refused refused
+          && refused.refusal() instanceof Refusal.Overloaded over) {
+        all.forEach(observer -> observer.overloaded(client, over));
+      }
+    }
+  }
+}

@@ -1,0 +1,54 @@
+package io.bowline.raft.testkit.network;
+
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.testkit.simulation.Marks;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Commands that one client has repeated in one batch, asked at various times: their node holds them
+ * together, and each ends by a deadline of its own.
+ */
+public final class RetriedCommandTracker {
+  /** One batch, and how it ended. */
+  private static final class Batch {
+    private boolean lost;
+  }
+
+  private final Marks marks;
+  private final Map<Long, Batch> batches = new HashMap<>();
+
+  public RetriedCommandTracker(Marks marks) {
+    this.marks = marks;
+  }
+
+  public void asked(List<ClientRequest> requests) {
+    long least = Long.MAX_VALUE;
+    long most = 0;
+    for (ClientRequest request : requests) {
+      if (request instanceof ClientRequest.Command) {
+        least = Math.min(least, request.timeoutNanos());
+        most = Math.max(most, request.timeoutNanos());
+      }
+    }
+    if (least < most) {
+      Batch batch = new Batch();
+      for (ClientRequest request : requests) {
+        if (request instanceof ClientRequest.Command) {
+          batches.put(request.id(), batch);
+        }
+      }
+    }
+  }
+
+  public void answered(ClientReply reply) {
+    Batch batch = batches.isEmpty() ? null : batches.remove(reply.id());
+    if (batch != null && reply instanceof ClientReply.Unknown) {
+      batch.lost = true;
+    } else if (batch != null && reply instanceof ClientReply.Done) {
+      marks.hitIf(batch.lost, NetworkCoverage.CALLS_OF_APART_DEADLINES);
+    }
+  }
+}

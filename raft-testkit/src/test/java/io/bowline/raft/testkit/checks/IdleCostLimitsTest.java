@@ -1,0 +1,51 @@
+package io.bowline.raft.testkit.checks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.testkit.cluster.NodeSettings;
+import io.bowline.raft.testkit.simulation.Spent;
+import org.junit.jupiter.api.Test;
+
+/** Each thing that a node may spend at rest has a bound that is met and not passed. */
+class IdleCostLimitsTest {
+  /** Two seconds of 100 ms between heartbeats, and two peers. */
+  private final IdleCostLimits costs =
+      IdleCostLimits.of(2_000_000_000L, 2, 1, NodeSettings.calm().bounds());
+
+  @Test
+  void aLeaderMaySpendAHeartbeatForEachPeerAndItsAnswer() {
+    Spent most = new Spent(2 * (22 + 8 + 44) + 4, 22 + 8, 44, 0, 44, 0, 44 * 128, 0, 0);
+
+    assertThat(costs.excess(most)).isNull();
+    assertThat(costs.excess(new Spent(0, 0, 0, 0, 45, 0, 0, 0, 0)))
+        .isEqualTo("45 messages of its own, and 44 have a reason");
+    assertThat(costs.excess(new Spent(0, 0, 0, 0, 44, 0, 44 * 128 + 1, 0, 0))).contains("bytes");
+    assertThat(costs.excess(new Spent(0, 31, 44, 0, 44, 0, 0, 0, 0))).contains("31 wake-ups");
+    assertThat(costs.excess(new Spent(93, 0, 44, 0, 44, 0, 0, 0, 0))).contains("93 turns");
+  }
+
+  @Test
+  void aFollowerAnswersAndSleeps() {
+    assertThat(costs.excess(new Spent(60, 8, 20, 0, 0, 20, 20 * 128, 0, 0))).isNull();
+    assertThat(costs.excess(new Spent(0, 0, 20, 0, 0, 22, 0, 0, 0))).isNull(); // asked before
+    assertThat(costs.excess(new Spent(0, 0, 20, 0, 0, 23, 0, 0, 0))).contains("23 answers");
+    assertThat(costs.excess(new Spent(0, 9, 20, 0, 0, 20, 0, 0, 0))).contains("9 wake-ups");
+    assertThat(costs.excess(new Spent(84, 0, 0, 40, 0, 0, 0, 0, 0))).isNull(); // connected anew
+    assertThat(costs.excess(new Spent(0, 0, 0, 41, 0, 0, 0, 0, 0))).contains("41 words");
+  }
+
+  @Test
+  void nothingIsWrittenAndNothingIsRead() {
+    assertThat(costs.excess(new Spent(0, 0, 0, 0, 0, 0, 0, 1, 0))).contains("1 forces");
+    assertThat(costs.excess(new Spent(0, 0, 0, 0, 0, 0, 0, 0, 1))).contains("1 read-backs");
+  }
+
+  @Test
+  void whoTakesNoEntriesIsSentABatchAfterGrowingPauses() {
+    IdleCostLimits broken = costs.with(1, 1_000);
+
+    assertThat(broken.excess(new Spent(0, 0, 0, 0, 8, 0, 8 * 128 + 4_000, 0, 4))).isNull();
+    assertThat(broken.excess(new Spent(0, 0, 0, 0, 8, 0, 8 * 128 + 4_001, 0, 0))).contains("bytes");
+    assertThat(broken.excess(new Spent(0, 0, 0, 0, 8, 0, 0, 0, 5))).contains("5 read-backs");
+  }
+}

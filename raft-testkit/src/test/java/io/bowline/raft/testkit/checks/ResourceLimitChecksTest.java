@@ -1,0 +1,110 @@
+package io.bowline.raft.testkit.checks;
+
+import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+import static io.bowline.raft.testkit.checks.GhostGroup.commands;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
+import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.cluster.ClusterSettings;
+import io.bowline.raft.testkit.cluster.NodeSettings;
+import io.bowline.raft.testkit.service.Ledger;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Each bound is seen to be broken by hand, and to hold up to it. */
+class ResourceLimitChecksTest {
+  private final Simulation simulation = new Simulation(1);
+  private final ConfiguredNodeLimits tight = tight();
+  private final ResourceLimitChecks bounds =
+      new ResourceLimitChecks(simulation, new ConfiguredNodeLimits[] {tight, tight, tight});
+
+  /** A kilobyte in memory, and one that is not committed. */
+  private static ConfiguredNodeLimits tight() {
+    ConfiguredNodeLimits calm = NodeSettings.calm().bounds();
+    return new ConfiguredNodeLimits(
+        calm.heartbeatNanos(),
+        calm.electionTimeoutNanos(),
+        calm.stageNanos(),
+        1_000,
+        4,
+        calm.segmentBytes(),
+        1_000,
+        1_000);
+  }
+
+  @Test
+  void noMoreIsProposedThanMayWaitForItsCommit() {
+    bounds.appended(0, commands(1, 5, 10, 1), 0);
+
+    assertSeen("UNCOMMITTED_BOUND", () -> bounds.appended(0, commands(11, 5, 40, 1), 0));
+    bounds.appended(0, commands(11, 5, 40, 1), 10); // alone it may be larger
+    bounds.leadsNoLonger(0);
+    bounds.appended(0, noOp(11), 10); // which nobody has asked for
+    bounds.appended(0, commands(12, 6, 10, 1), 10);
+  }
+
+  private static EntryBatch noOp(long index) {
+    return EntryBatch.builder(new EntryId(index, 6), 1, 0, 1)
+        .add(EntryType.NO_OP, new byte[0])
+        .build();
+  }
+
+  @Test
+  void noMoreFramesAreKeptThanConfigured() {
+    bounds.cached(0, 1_000, 10);
+    bounds.cached(0, 5_000, 5_000); // the newest batch stays, however large
+
+    assertSeen("TAIL_BOUND", () -> bounds.cached(0, 1_001, 10));
+  }
+
+  /** The census of a run looks at it; it once kept the whole log. */
+  @Test
+  void aNodeForgetsFramesThatItsFileHolds() {
+    ClusterSettings calm = ClusterSettings.calm(3, 4);
+    List<NodeSettings> nodes =
+        calm.nodes().stream().map(node -> node.withTailCacheBytes(4_096)).toList();
+    Cluster cluster =
+        new Cluster(
+            simulation,
+            new ClusterSettings(
+                calm.network(), nodes, calm.clients(), calm.group(), calm.onlyCommands(), false),
+            new Ledger());
+    cluster.start();
+    simulation.run(Duration.ofSeconds(20));
+    cluster.history().end();
+    simulation.run(Duration.ofSeconds(20));
+
+    assertThat(cluster.history().bytes()).isGreaterThan(50_000);
+    for (int slot = 0; slot < 3; slot++) {
+      assertThat(cluster.protocol().node(slot).cachedBytes()).isBetween(1L, 10_000L);
+    }
+  }
+
+  @Test
+  void timersAreFew() {
+    bounds.census(0, ResourceLimitChecks.MOST_TIMERS, 0, false);
+
+    assertSeen(
+        "TIMERS_BOUND", () -> bounds.census(0, ResourceLimitChecks.MOST_TIMERS + 1, 0, false));
+  }
+
+  @Test
+  void aQueueThatStaysLongIsSeen() {
+    for (int second = 0; second < 30; second++) {
+      bounds.census(0, 0, ResourceLimitChecks.SHORT_QUEUE + second + 1, false);
+      bounds.census(1, 0, ResourceLimitChecks.SHORT_QUEUE + 1, second == 20); // paused once
+      simulation.run(Duration.ofSeconds(1));
+    }
+    simulation.run(Duration.ofSeconds(1));
+
+    assertSeen(
+        "QUEUE_BOUND", () -> bounds.census(0, 0, ResourceLimitChecks.SHORT_QUEUE + 1, false));
+    bounds.census(1, 0, ResourceLimitChecks.SHORT_QUEUE + 1, false);
+  }
+}

@@ -1,0 +1,70 @@
+package io.bowline.raft.testkit.checks;
+
+import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** Whoever is refused while others are served is seen, once nothing explains it any more. */
+class StarvationChecksTest {
+  private static final int REFUSED = 0;
+  private static final int SERVED = 1;
+  private static final boolean QUERY = true;
+  private static final Duration PAUSE = Duration.ofMillis(100);
+
+  private final Simulation simulation = new Simulation(5);
+  private final long[] attempts = {500_000_000L, 500_000_000L};
+  private final StarvationChecks calls = new StarvationChecks(simulation, attempts);
+
+  /** The one is refused and the other one served, ten times a second. */
+  private void pass(int seconds, Duration served) {
+    for (int i = 0; i < 10 * seconds; i++) {
+      simulation.run(PAUSE);
+      calls.served(SERVED, QUERY, simulation.now() - served.toNanos());
+      calls.refused(REFUSED, QUERY, simulation.now());
+    }
+  }
+
+  @Test
+  void whoIsRefusedWhileOthersAreServedIsSeen() {
+    pass(5, Duration.ofMillis(2));
+
+    assertSeen("REFUSED_TOO_LONG", () -> pass(2, Duration.ofMillis(2)));
+  }
+
+  @Test
+  void oneAnswerEndsTheRow() {
+    pass(5, Duration.ofMillis(2));
+    calls.served(REFUSED, QUERY, simulation.now());
+
+    assertThatCode(() -> pass(5, Duration.ofMillis(2))).doesNotThrowAnyException();
+  }
+
+  @Test
+  void anAnswerOfAnotherKindDoesNot() {
+    pass(5, Duration.ofMillis(2));
+    calls.served(REFUSED, !QUERY, simulation.now());
+
+    assertSeen("REFUSED_TOO_LONG", () -> pass(2, Duration.ofMillis(2)));
+  }
+
+  @Test
+  void whatIsWrongExplainsIt() {
+    for (int i = 0; i < 5; i++) {
+      pass(5, Duration.ofMillis(2));
+      calls.explained(REFUSED);
+    }
+  }
+
+  @Test
+  void soDoesItThatNobodyIsServedSoon() {
+    assertThatCode(() -> pass(20, Duration.ofMillis(400))).doesNotThrowAnyException();
+
+    for (int i = 0; i < 100; i++) {
+      simulation.run(PAUSE);
+      calls.refused(REFUSED, QUERY, simulation.now());
+    }
+  }
+}

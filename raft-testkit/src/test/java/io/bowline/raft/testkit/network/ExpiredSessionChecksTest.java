@@ -1,0 +1,47 @@
+package io.bowline.raft.testkit.network;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A client that goes on in a session that has expired is seen. */
+class ExpiredSessionChecksTest {
+  private final ExpiredSessionChecks sessions = new ExpiredSessionChecks(new Simulation(1), 4);
+
+  private void ask(String connection, long id, long session, long sequence) {
+    SessionHeader header = new SessionHeader(session, new SessionKey(1, 2), sequence, 1);
+    sessions.asks(
+        connection, List.of(new ClientRequest.Command(id, Names.GROUP, 5, header, Payload.EMPTY)));
+  }
+
+  @Test
+  void onlyWhatWasNumberedBeforeIsAskedAgainThere() {
+    ask("a", 1, 3, 1);
+    ask("a", 2, 3, 2);
+    Refusal expired = new Refusal.SessionExpired(3);
+    sessions.hears("a", List.of(new ClientReply.Refused(1, expired, null, null)));
+
+    ask("b", 1, 3, 2);
+    ask("b", 2, 7, 1);
+    assertThatThrownBy(() -> ask("b", 3, 3, 3)).hasMessageContaining("SESSION_IS_LEFT");
+  }
+
+  @Test
+  void whatAConnectionBringsWhenItIsClosedCountsForNothing() {
+    ask("a", 1, 3, 1);
+    sessions.closed("a");
+    sessions.hears(
+        "a", List.of(new ClientReply.Refused(1, new Refusal.SessionExpired(3), null, null)));
+
+    ask("b", 1, 3, 2);
+  }
+}
