@@ -44,7 +44,7 @@
   </build>
   <profiles>
     <profile>
-      <!-- the lower bounds of docs/production/versions.md -->
+      <!-- the lower bounds of docs/operations/deployment.md -->
       <id>oldest</id>
       <properties>
         <grpc.version>1.69.0</grpc.version>

@@ -1,4 +1,4 @@
-# Three members of the Boot service; docs/operations/kubernetes.md says what to do with it.
+# Three members of the Boot service; docs/operations/deployment.md says what to do with it.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: visits }

@@ -1,4 +1,4 @@
-# A campaign in 100 parts, 20 at a time; see docs/testing/campaigns.md. Keep completions and --parts equal.
+# A campaign in 100 parts, 20 at a time; see docs/development.md. Keep completions and --parts equal.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: bowline-summaries }

@@ -37,7 +37,7 @@ public interface CommittedBatch<C, R> {
   /**
    * The group's application level at this command: the same on every replica, never falling along
    * the log. It can rise between two commands of one batch; when {@link #next} has returned false
-   * it is the level behind the batch. See docs/concepts/evolving-a-codec.md.
+   * it is the level behind the batch. See docs/guide/state-machine.md.
    *
    * @return from 1, never above {@link GroupBuilder#applicationLevel}; 1 by default, for tests
    *     without a node

@@ -127,7 +127,7 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Default: 1. See docs/concepts/evolving-a-codec.md.
+   * Default: 1. See docs/guide/state-machine.md.
    *
    * @param level the highest one that codecs and state machine know, with all below it
    * @return this

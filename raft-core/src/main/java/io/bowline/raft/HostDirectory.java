@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A directory for many groups of one host, with one lock and one log: all that wait for its disk
- * share a force, and a force that fails halts all of them. See docs/operations/many-groups.md.
+ * share a force, and a force that fails halts all of them. See docs/guide/multi-group.md.
  *
  * <p>Safe from any thread; no method blocks. Each future completes once and never exceptionally, on
  * the callback executor. Its host closes it.

@@ -373,7 +373,7 @@ public final class RaftAdmin {
 
   /**
    * Takes a snapshot on this node, whichever its role, and writes it to a sink while the group
-   * serves (docs/operations/backup.md). It holds what this node has applied; on the leader, all
+   * serves (docs/operations/recover.md). It holds what this node has applied; on the leader, all
    * that it has acknowledged before this call. Both must be done in the time of {@link #within}.
    *
    * @param sink is written and flushed on a thread of the host, and may block; it is not closed

@@ -98,7 +98,7 @@ public record SnapshotConfig(
 
   /**
    * With compressed snapshots. It pays where the disk or the network is slower than the processor,
-   * see docs/operations/snapshots.md.
+   * see docs/operations/configuration.md.
    *
    * @param value see {@link #compression()}
    * @return the changed settings

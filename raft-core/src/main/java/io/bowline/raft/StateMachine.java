@@ -19,7 +19,7 @@ public interface StateMachine<C, R> {
    *
    * @param batch valid during the call only
    * @throws Exception halts this node, and every replica alike, at this index: no entry is skipped
-   *     (docs/concepts/state-machine.md says the way out)
+   *     (docs/guide/state-machine.md says the way out)
    */
   void apply(CommittedBatch<C, R> batch) throws Exception;
 

@@ -250,7 +250,7 @@ class MigrationTest {
     Files.write(old.resolve(file), bytes);
   }
 
-  /** Returns the offset of the last block header (docs/design/log-format.md). */
+  /** Returns the offset of the last block header (docs/design/formats.md). */
   private static int lastBlock(ByteBuffer segment) {
     int offset = segment.limit() - 512;
     while (segment.getInt(offset) != BLOCK_MAGIC) {

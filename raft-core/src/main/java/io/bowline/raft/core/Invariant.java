@@ -1,7 +1,7 @@
 package io.bowline.raft.core;
 
 /**
- * The properties that the core checks about itself; docs/design/invariants.md uses the same names.
+ * The properties that the core checks about itself; docs/design/protocol.md uses the same names.
  */
 enum Invariant {
   TERM_GROWS("a node's term never falls (§5.1)"),

@@ -11,7 +11,7 @@ final class InvariantViolation extends IllegalStateException {
     this.invariant = invariant.name();
   }
 
-  /** Its name in docs/design/invariants.md. */
+  /** Its name in docs/design/protocol.md. */
   String invariant() {
     return invariant;
   }

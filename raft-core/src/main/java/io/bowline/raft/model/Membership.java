@@ -154,7 +154,7 @@ public record Membership(
     return crc.getValue();
   }
 
-  /** The payload of a membership entry (docs/design/log-format.md). */
+  /** The payload of a membership entry (docs/design/formats.md). */
   public byte[] encode() {
     int size = 4 + 8 + 4 + 4 + 8 + 8 + 4 + 4 + 1 + 24 * removed.size() + 8 + 8 + 1;
     for (Member member : members) {

@@ -2,7 +2,7 @@ package io.bowline.raft.model;
 
 import java.time.Duration;
 
-/** How fresh the answer to a read must be, and so who can give it; see docs/concepts/reads.md. */
+/** How fresh the answer to a read must be, and so who can give it; see docs/guide/clients.md. */
 public sealed interface ReadMode {
 
   /** By read index: a round that began after the read came confirms the leader (thesis §6.4). */

@@ -18,7 +18,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a {@link HostMessage} (docs/design/many-groups.md): its kind, then its components.
+ * The bytes of a {@link HostMessage} (docs/design/architecture.md): its kind, then its components.
  */
 public final class HostMessageCodec {
   private HostMessageCodec() {}

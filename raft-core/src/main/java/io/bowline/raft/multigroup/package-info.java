@@ -1,6 +1,6 @@
 /**
  * The work between hosts that concerns no single group: roll calls, the balancer, errands
- * (docs/design/many-groups.md).
+ * (docs/design/architecture.md).
  */
 @NullMarked
 package io.bowline.raft.multigroup;

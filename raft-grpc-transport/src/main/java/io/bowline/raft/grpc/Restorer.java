@@ -6,7 +6,7 @@ import java.io.InputStream;
 
 /**
  * Makes a group of a backup that an operator sends: only the program knows its directory, codecs
- * and state machine (docs/operations/backup.md).
+ * and state machine (docs/operations/recover.md).
  */
 @FunctionalInterface
 public interface Restorer {

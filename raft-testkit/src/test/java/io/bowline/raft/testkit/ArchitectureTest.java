@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /**
  * What the library may touch of the world: by {@code NodeEnvironment}, {@code ClientEnvironment},
  * {@code Disk} and the transports only, so that the simulator runs what ships; and nothing whose
- * answer differs from run to run (docs/testing/README.md, "Determinism"). Read from the bytecode.
+ * answer differs from run to run (docs/development.md, "Determinism"). Read from the bytecode.
  */
 class ArchitectureTest {
   /** The default environments and the real disk, which the simulator replaces, and the zlib. */

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Shipped nodes, log and clients, a fixed range of seeds: what is checked at each event stands in
- * docs/testing/README.md.
+ * docs/development.md.
  */
 class CampaignSimTest {
   private final Seeds seeds = new Seeds(CampaignSimTest.class);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A seed has one hash, whatever runs it: another JVM, another JDK, another collector, no compiler,
- * identity hashes that are all alike (docs/testing/README.md, "Determinism").
+ * identity hashes that are all alike (docs/development.md, "Determinism").
  */
 @Tag("slow")
 class DeterminismTest {

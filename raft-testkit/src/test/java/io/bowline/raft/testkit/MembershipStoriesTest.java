@@ -44,8 +44,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What went wrong elsewhere when members changed (docs/testing/membership.md), each as a story. All
- * checks of the simulator hold at each step, beside what a story itself compares.
+ * What went wrong elsewhere when members changed (docs/development.md), each as a story. All checks
+ * of the simulator hold at each step, beside what a story itself compares.
  */
 class MembershipStoriesTest {
   private static final NodeId N1 = NodeId.of("n1");

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The sessions of a group as they were at one index, least recently used first: what a snapshot
- * keeps of them (docs/design/snapshot-format.md). Immutable: the table goes on with copies of the
- * rings that it changes.
+ * keeps of them (docs/design/formats.md). Immutable: the table goes on with copies of the rings
+ * that it changes.
  */
 public final class SessionSnapshot {
   private static final int MOST_REPLIES = 1 << 20;

@@ -1,5 +1,5 @@
 /**
- * A group's log on disk: segments of blocks of frames (docs/design/log-format.md, durability F1 to
+ * A group's log on disk: segments of blocks of frames (docs/design/formats.md, durability F1 to
  * F6), how they are written, scanned and recovered, and read back. Uses {@code model}, {@code disk}
  * and the words of {@code storage}. One thread writes; reads may run beside it. Begin with {@code
  * LogDirectory}.

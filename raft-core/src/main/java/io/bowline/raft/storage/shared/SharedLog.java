@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A host directory that is open: one lock, one identity and one log for all of its groups
- * (docs/design/host-directory.md). Safe from any thread; its methods block in the disk.
+ * (docs/design/durability.md). Safe from any thread; its methods block in the disk.
  */
 public final class SharedLog implements AutoCloseable {
   private static final GuardedLogger LOG = GuardedLogger.of(SharedLog.class);

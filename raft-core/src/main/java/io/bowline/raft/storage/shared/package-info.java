@@ -1,4 +1,4 @@
-/** One log for all groups of a host directory (docs/design/host-directory.md). */
+/** One log for all groups of a host directory (docs/design/durability.md). */
 @NullMarked
 package io.bowline.raft.storage.shared;
 

@@ -16,8 +16,8 @@ import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 
 /**
- * A snapshot as a stream that leaves its node (docs/design/snapshot-format.md): a header, the
- * snapshot's file, and a checksum of both. The file's own checksums leave out its padding.
+ * A snapshot as a stream that leaves its node (docs/design/formats.md): a header, the snapshot's
+ * file, and a checksum of both. The file's own checksums leave out its padding.
  */
 public final class BackupFormat {
   private static final long MAGIC = 0x314b434142574f42L; // "BOWBACK1"

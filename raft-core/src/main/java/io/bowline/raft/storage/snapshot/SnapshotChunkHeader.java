@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot file is a run of chunks, and this is what stands before the payload of each
- * (docs/design/snapshot-format.md). It names the snapshot and its own place, so that a chunk that
- * was written elsewhere, or for another snapshot, is none.
+ * (docs/design/formats.md). It names the snapshot and its own place, so that a chunk that was
+ * written elsewhere, or for another snapshot, is none.
  *
  * @param compression {@link SnapshotCompression#code} of a part of the state; else 0
  * @param payloadBytes behind the header; zeros up to the next multiple of {@link #ALIGNMENT} follow

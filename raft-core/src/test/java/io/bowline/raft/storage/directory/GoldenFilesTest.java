@@ -32,8 +32,8 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 /**
- * The files of a small storage, byte for byte (docs/design/log-format.md): whoever changes the
- * format sees it here, and old files stay readable. {@code -Dgolden=rewrite} writes them anew.
+ * The files of a small storage, byte for byte (docs/design/formats.md): whoever changes the format
+ * sees it here, and old files stay readable. {@code -Dgolden=rewrite} writes them anew.
  */
 class GoldenFilesTest {
   private static final Path GOLDEN = Path.of("src/test/resources/golden/storage");
@@ -109,7 +109,7 @@ class GoldenFilesTest {
     assertThat(dump).as(golden.toString()).isEqualTo(Files.readString(golden));
   }
 
-  /** docs/design/snapshot-format.md. */
+  /** docs/design/formats.md. */
   @Test
   void aSnapshotIsTheGoldenOneAndIsReadBack() throws Exception {
     CrashDisk disk = new CrashDisk();

@@ -22,7 +22,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Which rare events a campaign must have seen; docs/testing/campaigns.md says why. */
+/** Which rare events a campaign must have seen; docs/development.md says why. */
 final class RequiredCoverage {
   private static final List<Mark> ALL =
       Stream.<Mark[]>of(

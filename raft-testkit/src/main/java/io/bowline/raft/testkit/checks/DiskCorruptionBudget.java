@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Which disks were spoilt, and whether another one may be (docs/testing/README.md): while a quorum
+ * Which disks were spoilt, and whether another one may be (docs/development.md): while a quorum
  * stands without it, and what it held is still where each quorum meets it. That must be so under
  * each membership that is in force, or may come into force.
  */

@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest block of a log, read from the disk's own bytes as docs/design/log-format.md has them
- * and by nothing of the library.
+ * The newest block of a log, read from the disk's own bytes as docs/design/formats.md has them and
+ * by nothing of the library.
  *
  * @param number grows over all segments
  * @param isProof whether it holds no entries, only evidence that all before it is durable

@@ -17,8 +17,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One machine's disk, by the rules of docs/testing/README.md. Files and directory entries each have
- * a cache: a process crash keeps it, a power cut keeps of what was not forced a random part.
+ * One machine's disk, by the rules of docs/development.md. Files and directory entries each have a
+ * cache: a process crash keeps it, a power cut keeps of what was not forced a random part.
  * Processes come and go; each sees the disk through a {@link #mount} of its own.
  */
 public final class SimulatedDisk {

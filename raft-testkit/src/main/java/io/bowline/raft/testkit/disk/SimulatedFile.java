@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One file's two contents: what its page cache shows and, for the 512-byte sectors in which the
- * disk differs, what the disk has (docs/testing/README.md). Pages of zeros take no memory.
+ * disk differs, what the disk has (docs/development.md). Pages of zeros take no memory.
  */
 public final class SimulatedFile {
   public static final int SECTOR = 512;
@@ -358,7 +358,7 @@ public final class SimulatedFile {
     return copy;
   }
 
-  /** A segment's footer begins so (docs/design/log-format.md). */
+  /** A segment's footer begins so (docs/design/formats.md). */
   static boolean isSeal(ByteBuffer source) {
     int at = source.position();
     return source.remaining() >= 4

@@ -14,8 +14,8 @@ import io.bowline.raft.testkit.simulation.Simulation;
 
 /**
  * A machine's disk comes back as another than it was. Struck only within the budget
- * (docs/testing/README.md): while so many disks are whole that a quorum can go on without the
- * spoilt ones, and what the spoilt one held is still where each quorum meets it.
+ * (docs/development.md): while so many disks are whole that a quorum can go on without the spoilt
+ * ones, and what the spoilt one held is still where each quorum meets it.
  */
 sealed interface DamageFault extends Fault {
   @Override

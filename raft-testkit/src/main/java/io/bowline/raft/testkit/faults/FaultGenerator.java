@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 
 /**
  * Draws the faults of a seed: which kinds are on (swarm: a constant mix of all masks bugs), each in
- * its own rhythm, and its own victims. The strengths stand in docs/testing/README.md.
+ * its own rhythm, and its own victims. The strengths stand in docs/development.md.
  */
 final class FaultGenerator {
   private static final long SECOND = 1_000_000_000L;

@@ -1,6 +1,5 @@
 /**
- * A world of many groups in host directories, which rest and are balanced
- * (docs/testing/many-groups.md).
+ * A world of many groups in host directories, which rest and are balanced (docs/development.md).
  */
 @NullMarked
 package io.bowline.raft.testkit.groups;

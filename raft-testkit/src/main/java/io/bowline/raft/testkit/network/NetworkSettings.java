@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.network;
 import io.bowline.raft.testkit.simulation.Prng;
 
 /**
- * How a run's network behaves when nothing is wrong with it (docs/testing/README.md).
+ * How a run's network behaves when nothing is wrong with it (docs/development.md).
  *
  * @param inOrder each connection delivers in order and loses nothing but by breaking, as TCP does;
  *     otherwise each message goes its own way

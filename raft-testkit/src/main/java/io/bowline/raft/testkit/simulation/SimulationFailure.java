@@ -33,7 +33,7 @@ public final class SimulationFailure extends AssertionError {
     return seed;
   }
 
-  /** The name of the check, as in docs/testing/README.md. */
+  /** The name of the check, as in docs/development.md. */
   public String check() {
     return check;
   }

@@ -19,7 +19,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The rules of the simulated disk (docs/testing/README.md), one by one. */
+/** The rules of the simulated disk (docs/development.md), one by one. */
 class SimulatedDiskTest {
   private static final Path DIR = Path.of("/data/log");
   private static final Path FILE = DIR.resolve("a");

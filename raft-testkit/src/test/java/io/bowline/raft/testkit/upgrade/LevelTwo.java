@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 /**
  * The library as a later version may be: edits to a copy of its sources. Feature level 2 has an
  * entry type for the commands of sessions, a field in the heartbeat, a section in the snapshot
- * file, and gives apply its time in whole milliseconds. Each is gated as docs/design/changing.md
- * says.
+ * file, and gives apply its time in whole milliseconds. Each is gated as
+ * docs/design/architecture.md says.
  */
 final class LevelTwo {
   static final int ENTRY_TYPE = 7;

@@ -18,8 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The cost and the speed of many groups on three hosts; docs/operations/many-groups.md has its
- * figures.
+ * The cost and the speed of many groups on three hosts; docs/guide/multi-group.md has its figures.
  */
 @Command(
     name = "groups",

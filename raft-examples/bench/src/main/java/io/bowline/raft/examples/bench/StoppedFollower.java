@@ -176,7 +176,7 @@ final class StoppedFollower implements Callable<Integer> {
     bounds.atMost("growth of direct memory, MiB", growth(during, Span::direct), FLAT_MEBIBYTES);
     bounds.atMost(
         "growth of resident memory, MiB", growth(during, Span::resident), FLAT_RESIDENT_MEBIBYTES);
-    // docs/operations/snapshots.md
+    // docs/operations/configuration.md
     double logBytes =
         2.5 * SnapshotConfig.defaults().everyLogBytes()
             + 5 * StorageOptions.defaults().segmentBytes();

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The names of a file system, whose contents lie elsewhere as blobs (docs/cookbook/files.md). */
+/** The names of a file system, whose contents lie elsewhere as blobs (docs/cookbook/README.md). */
 class FileTree extends TextMachine<FileTree.State> {
   /** In the place of a blob's name, which is one word. */
   static final String DIRECTORY = "a directory";

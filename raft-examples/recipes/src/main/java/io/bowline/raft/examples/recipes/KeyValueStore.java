@@ -6,7 +6,7 @@ import io.bowline.raft.model.ReadMode;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** A key-value store with compare-and-set and watches (docs/cookbook/store.md). */
+/** A key-value store with compare-and-set and watches (docs/cookbook/README.md). */
 class KeyValueStore extends TextMachine<KeyValueStore.State> {
   static final int CHANGES_KEPT = 100;
 

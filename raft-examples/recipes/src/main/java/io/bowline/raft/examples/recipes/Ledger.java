@@ -2,7 +2,7 @@ package io.bowline.raft.examples.recipes;
 
 import java.util.TreeMap;
 
-/** Accounts whose sum never changes (docs/cookbook/ledger.md). */
+/** Accounts whose sum never changes (docs/cookbook/README.md). */
 class Ledger extends TextMachine<Ledger.State> {
   /** Money comes from here and goes back here: the one account below zero. All sum up to zero. */
   static final String WORLD = "world";

@@ -2,7 +2,7 @@ package io.bowline.raft.examples.recipes;
 
 import java.util.TreeMap;
 
-/** Locks that expire, with fencing tokens; who holds one leads (docs/cookbook/locks.md). */
+/** Locks that expire, with fencing tokens; who holds one leads (docs/cookbook/README.md). */
 class Locks extends TextMachine<Locks.State> {
   record Hold(String owner, long token, long untilMillis) {}
 

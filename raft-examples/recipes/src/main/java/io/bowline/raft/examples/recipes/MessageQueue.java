@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** A queue in partitions, which the consumers of each group share (docs/cookbook/queue.md). */
+/** A queue in partitions, which the consumers of each group share (docs/cookbook/README.md). */
 class MessageQueue extends TextMachine<MessageQueue.State> {
   static final int PARTITIONS = 4;
   static final int MOST_MESSAGES = 10_000;

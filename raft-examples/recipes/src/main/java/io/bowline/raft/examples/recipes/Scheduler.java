@@ -3,7 +3,7 @@ package io.bowline.raft.examples.recipes;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A job scheduler that hands each attempt of a job out once (docs/cookbook/scheduler.md). */
+/** A job scheduler that hands each attempt of a job out once (docs/cookbook/README.md). */
 class Scheduler extends TextMachine<Scheduler.State> {
   static final int MOST_JOBS = 10_000;
 

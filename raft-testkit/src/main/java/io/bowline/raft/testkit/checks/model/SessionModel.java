@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The sessions that the committed entries of a group make, with their order and their replies
- * (docs/design/sessions.md): plain lists that are searched from end to end. Each node must keep the
+ * (docs/design/protocol.md): plain lists that are searched from end to end. Each node must keep the
  * same at each index, so that what all of them do wrong is seen, too.
  */
 public final class SessionModel {
@@ -162,7 +162,7 @@ public final class SessionModel {
     }
   }
 
-  /** As docs/design/sessions.md has it: a sum, in which order does not count but last uses do. */
+  /** As docs/design/protocol.md has it: a sum, in which order does not count but last uses do. */
   private long hash() {
     long sum = 0;
     for (Session session : sessions) {
