@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** docs/concepts/evolving-a-codec.md, walked through by a voter and a learner. */
+/** Runs the rolling upgrade of docs/guide/state-machine.md with a voter and a learner. */
 class EvolvingACodecTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
@@ -140,9 +140,10 @@ class EvolvingACodecTest {
     String code =
         Files.readString(here.resolve("Stock.java"))
             + Files.readString(here.resolve("EvolvingACodecTest.java"));
+    String page = Files.readString(Path.of("../docs/guide/state-machine.md"));
     List<String> blocks =
         Pattern.compile("```java\n(.*?)```", Pattern.DOTALL)
-            .matcher(Files.readString(Path.of("../docs/concepts/evolving-a-codec.md")))
+            .matcher(page.substring(page.indexOf("## Change commands")))
             .results()
             .map(found -> found.group(1))
             .toList();

@@ -26,12 +26,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * docs/testing/seams.md names every kind of code that an embedder can hand to the library, and says
- * of each what the tables of the tests say. A kind without a row fails.
+ * docs/guide/extensions.md names every kind of code that an embedder can hand to the library, and
+ * says of each what the tables of the tests say. A kind without a row fails.
  */
 class SeamsPageTest {
   private static final Path ROOT = Path.of("..");
-  private static final Path PAGE = ROOT.resolve("docs/testing/seams.md");
+  private static final Path PAGE = ROOT.resolve("docs/guide/extensions.md");
   private static final Pattern TEST =
       Pattern.compile("`([A-Z]\\w+(?:Test|Properties|Rules))(?:#(\\w+))?`");
 
@@ -106,24 +106,29 @@ class SeamsPageTest {
     Set<String> wanted = new TreeSet<>(WITHOUT_AN_INTERFACE);
     seams().forEach(type -> wanted.add(name(type)));
 
-    assertThat(table("seam").keySet()).containsExactlyElementsOf(wanted);
+    assertThat(table("Extension point").keySet()).containsExactlyElementsOf(wanted);
   }
 
   /** Each row names tests, and they are there. */
   @Test
   void theTestsThatItNamesAreThere() throws IOException {
     Map<String, String> sources = sources();
-    for (Map.Entry<String, String> row : table("seam").entrySet()) {
+    for (Map.Entry<String, String> row : table("Extension point").entrySet()) {
       assertThat(named(row.getValue(), sources)).as("tests of %s", row.getKey()).isPositive();
     }
   }
 
   @Test
-  void theTestsThatTheEdgesNameAreThere() throws IOException {
-    String edges = Files.readString(ROOT.resolve("docs/testing/edges.md"));
+  void testsNamedByContributorPagesExist() throws IOException {
+    StringBuilder pages = new StringBuilder(Files.readString(ROOT.resolve("docs/development.md")));
+    try (Stream<Path> design = Files.list(ROOT.resolve("docs/design"))) {
+      for (Path page : design.filter(path -> path.toString().endsWith(".md")).toList()) {
+        pages.append(Files.readString(page));
+      }
+    }
 
-    assertThat(named(edges, sources())).isGreaterThan(100);
-    Matcher scenario = Pattern.compile("`([a-z0-9-]+\\.scenario)`").matcher(edges);
+    assertThat(named(pages.toString(), sources())).isPositive();
+    Matcher scenario = Pattern.compile("`([a-z0-9-]+\\.scenario)`").matcher(pages);
     while (scenario.find()) {
       assertThat(Path.of("src/test/resources/scenarios").resolve(scenario.group(1))).exists();
     }
@@ -153,6 +158,8 @@ class SeamsPageTest {
             "raft-core/src/test/java",
             "raft-grpc-transport/src/test/java",
             "raft-testkit/src/test/java",
+            "raft-testkit/cli/src/test/java",
+            "raft-testkit/compatibility-tests/src/test/java",
             "raft-testkit/src/main/java/io/bowline/raft/testkit/junit",
             "raft-testkit/system-tests/src/test/java",
             "raft-examples/counter/src/test/java")) {
@@ -180,7 +187,7 @@ class SeamsPageTest {
           wanted.add(line.toString());
         });
 
-    assertThat(table("on the way of a call").values()).containsExactlyInAnyOrderElementsOf(wanted);
+    assertThat(table("Failing code").values()).containsExactlyInAnyOrderElementsOf(wanted);
   }
 
   @Test
@@ -195,7 +202,7 @@ class SeamsPageTest {
             wanted.add(
                 "| `" + seam + "` | " + fates.get(seam) + " | " + String.join(", ", names) + " |"));
 
-    assertThat(table("methods of").values()).containsExactlyInAnyOrderElementsOf(wanted);
+    assertThat(table("Interface").values()).containsExactlyInAnyOrderElementsOf(wanted);
   }
 
   /** Methods of one seam that have one fate share a line. */

@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The second version of the example in docs/concepts/evolving-a-codec.md. */
+/** The second version of the example in docs/guide/state-machine.md. */
 final class Stock implements StateMachine<Stock.Add, Long> {
   static final int LEVEL = 2;
 
@@ -22,7 +22,7 @@ final class Stock implements StateMachine<Stock.Add, Long> {
 
   static byte[] encode(Add add) {
     byte[] item = add.item().getBytes(UTF_8);
-    return add.count() == 1 // what the first version could say keeps its bytes
+    return add.count() == 1 // Level 1 commands keep their encoding.
         ? ByteBuffer.allocate(1 + item.length).put((byte) 1).put(item).array()
         : ByteBuffer.allocate(5 + item.length).put((byte) 2).putInt(add.count()).put(item).array();
   }
@@ -33,7 +33,7 @@ final class Stock implements StateMachine<Stock.Add, Long> {
         switch (kind) {
           case 1 -> 1;
           case 2 -> bytes.getInt();
-          default -> throw new IllegalArgumentException("no command is of kind " + kind);
+          default -> throw new IllegalArgumentException("unknown command kind " + kind);
         };
     return new Add(UTF_8.decode(bytes).toString(), count);
   }

@@ -3,10 +3,10 @@ package io.bowline.raft.examples.counter;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.raft.CommittedBatch;
-import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftHost;
-import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -15,16 +15,18 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
 
-/** Counts visits on three nodes: start "0 first", "1 first", "2 first"; type names of guests. */
+/** Counts visits. Start three processes with "0 first", "1 first" and "2 first"; type names. */
 final class GuestBook implements StateMachine<String, Long> {
   private final Map<String, Long> visits = new HashMap<>();
 
   @Override
-  public void apply(CommittedBatch<String, Long> batch) { // on all nodes, in the same order
+  public void apply(CommittedBatch<String, Long> batch) { // Runs on every replica, in log order.
     while (batch.next()) {
       batch.reply(visits.merge(batch.command(), 1L, Long::sum));
     }
@@ -36,23 +38,28 @@ final class GuestBook implements StateMachine<String, Long> {
   }
 
   public static void main(String[] args) throws Exception {
+    List<String> addresses = List.of("127.0.0.1:7200", "127.0.0.1:7201", "127.0.0.1:7202");
     Member[] members = new Member[3];
-    for (int i = 0; i < 3; i++) {
-      members[i] = Member.voter(NodeId.of("n" + i), "127.0.0.1:720" + i);
-    }
+    Arrays.setAll(members, i -> Member.voter(NodeId.of("n" + i), addresses.get(i)));
     Member self = members[Integer.parseInt(args[0])];
-    GrpcTransport transport = GrpcTransport.builder().plaintext().listen(self.address()).build();
-    RaftHost.Builder builder = RaftHost.builder().cluster(ClusterId.of("guests"));
-    try (RaftHost host = builder.node(self.id()).transport(transport).open()) {
-      GroupBuilder<String, Long> group = host.group(GroupId.of("book"), new GuestBook());
-      group.commands(Codec.utf8()).replies(Codec.int64());
+    GroupId book = GroupId.of("book");
+    var transport = GrpcTransport.builder().plaintext().listen(self.address()).build();
+    var hosts = RaftHost.builder().cluster(ClusterId.of("guests")).transport(transport);
+    var clients = RaftClient.builder().group(book).commands(Codec.utf8()).replies(Codec.int64());
+
+    try (var host = hosts.node(self.id()).open();
+        var clientTransport = GrpcClientTransport.plaintext();
+        var client = clients.addresses(addresses).transport(clientTransport).open()) {
+      var group = host.group(book, new GuestBook()).commands(Codec.utf8()).replies(Codec.int64());
       group.directory(Path.of("target", "guests", self.id().value()));
-      boolean first = args.length > 1; // left out later: a lost directory must not begin anew
-      RaftNode<String, Long> node =
-          first ? group.bootstrap(Membership.of(members)) : group.resume();
+      if (args.length > 1) {
+        group.bootstrap(Membership.of(members)); // First start only.
+      } else {
+        group.resume();
+      }
       Scanner guests = new Scanner(System.in, UTF_8);
-      while (guests.hasNextLine()) { // Committed by the leader, NotCommitted(NotLeader) elsewhere
-        System.out.println(node.propose(guests.nextLine()).join());
+      while (guests.hasNextLine()) {
+        System.out.println(client.submitAndWait(guests.nextLine()));
       }
     }
   }

@@ -5,33 +5,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** The examples of docs/testing/embedding.md compile and run. */
+/** Checks that the manual shows the tutorial's files exactly as this module builds them. */
 class EmbeddingDocTest {
-  private static final Path DOC = Path.of("..", "..", "docs", "testing", "embedding.md");
-  private static final Path TESTS =
-      Path.of("src", "test", "java", "io", "bowline", "raft", "examples", "counter");
-  private static final Pattern BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
+  private static final Path ROOT = Path.of("../..");
+  private static final Path SOURCES = Path.of("src/test/java/com/example/visits");
 
-  private static String source(String test) throws IOException {
-    return Files.readString(TESTS.resolve(test + ".java"));
-  }
+  @ParameterizedTest
+  @CsvSource({
+    "docs/getting-started.md, Visits",
+    "docs/getting-started.md, Server",
+    "docs/getting-started.md, Client",
+    "docs/getting-started.md, VisitsSimTest",
+    "docs/guide/testing.md, VisitsScenarioTest",
+    "docs/guide/testing.md, VisitsPropertyTest"
+  })
+  void pageQuotesTheWholeFile(String page, String className) throws IOException {
+    String source = Files.readString(SOURCES.resolve(className + ".java"));
 
-  @Test
-  void eachBlockIsATestOfThisModule() throws IOException {
-    List<String> blocks =
-        BLOCK.matcher(Files.readString(DOC)).results().map((MatchResult r) -> r.group(1)).toList();
-
-    assertThat(blocks)
-        .containsExactly(
-            source("CountersSimTest"),
-            source("CounterStoriesTest"),
-            source("CountersProperties"),
-            source("ClientFaultProperties"),
-            source("FaultProperty"));
+    assertThat(Files.readString(ROOT.resolve(page))).contains("```java\n" + source + "```");
   }
 }

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The README's promises about this module's files are true. */
+/** Checks that the README shows the whole example class, apart from its imports. */
 class ReadmeTest {
   private static final Path README = Path.of("..", "..", "README.md");
   private static final Path SOURCES =
@@ -17,6 +17,7 @@ class ReadmeTest {
   void readmeShowsTheEmbeddingAsItIsCompiled() throws IOException {
     String source = Files.readString(SOURCES.resolve("GuestBook.java"));
 
-    assertThat(Files.readString(README)).contains("```java\n" + source + "```");
+    assertThat(Files.readString(README))
+        .contains("```java\n" + source.substring(source.indexOf("/**")) + "```");
   }
 }

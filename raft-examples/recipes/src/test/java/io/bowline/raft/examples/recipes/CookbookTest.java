@@ -11,25 +11,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Each recipe runs on real nodes and prints what its page shows. */
+/** Runs each recipe on real nodes and compares its output with the cookbook. */
 @Tag("slow")
 class CookbookTest {
-  private static final Path PAGES = Path.of("..", "..", "docs", "cookbook");
+  private static final Path PAGE = Path.of("../../docs/cookbook/README.md");
 
   @ParameterizedTest
-  @CsvSource({
-    "KeyValueStore, store",
-    "Scheduler, scheduler",
-    "FileTree, files",
-    "MessageQueue, queue",
-    "Locks, locks",
-    "Ledger, ledger"
-  })
-  void itsPageShowsWhatItPrints(String recipe, String page) throws Exception {
+  @CsvSource({"KeyValueStore", "Scheduler", "FileTree", "MessageQueue", "Locks", "Ledger"})
+  void recipePrintsTheDocumentedOutput(String recipe) throws Exception {
     String printed = run(Class.forName(getClass().getPackageName() + "." + recipe));
 
-    assertThat(Files.readString(PAGES.resolve(page + ".md")))
-        .contains("-Drecipe=" + recipe + "\n" + printed + "```");
+    assertThat(Files.readString(PAGE)).contains("-Drecipe=" + recipe + "\n" + printed + "```");
   }
 
   private static String run(Class<?> recipe) throws ReflectiveOperationException {

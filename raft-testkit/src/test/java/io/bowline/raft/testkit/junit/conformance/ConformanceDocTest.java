@@ -11,15 +11,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What docs/testing/conformance.md shows is compiled, and what it lists is there. */
+/** Checks that the manual quotes the example tests and lists every conformance rule. */
 class ConformanceDocTest {
   private static final Path ROOT = Path.of("..");
-  private static final Path DOC = ROOT.resolve("docs/testing/conformance.md");
-  private static final Pattern TEST_OF_A_RULE =
-      Pattern.compile("\\| `(\\w+)` \\|$", Pattern.MULTILINE);
+  private static final Path DOC = ROOT.resolve("docs/guide/extensions.md");
+  private static final Pattern RULE_ROW =
+      Pattern.compile("\\| `([a-z]\\w+)` \\|$", Pattern.MULTILINE);
 
   @Test
-  void theDocShowsTheTestsAsTheyAreCompiled() throws IOException {
+  void pageQuotesTheExampleTests() throws IOException {
     String doc = Files.readString(DOC);
 
     assertThat(doc)
@@ -34,9 +34,9 @@ class ConformanceDocTest {
   }
 
   @Test
-  void theDocListsEachRule() throws IOException {
+  void pageListsEveryRule() throws IOException {
     Set<String> listed = new TreeSet<>();
-    Matcher rows = TEST_OF_A_RULE.matcher(Files.readString(DOC));
+    Matcher rows = RULE_ROW.matcher(Files.readString(DOC));
     while (rows.find()) {
       listed.add(rows.group(1));
     }

@@ -4,7 +4,7 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import java.nio.file.Path;
 
-/** The storage that ships, with segments so small that each story rolls over. */
+/** Tests the default storage, with small segments so that the tests cross segment boundaries. */
 class SegmentedStorageConformanceTest extends StorageConformance {
   @Override
   protected StorageMedium medium() {

@@ -1,0 +1,33 @@
+package com.example.visits;
+
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Outcome;
+import java.util.List;
+
+final class Client {
+  public static void main(String[] guests) throws InterruptedException {
+    try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
+        RaftClient<String, Long> client =
+            RaftClient.builder()
+                .group(GroupId.of("visits"))
+                .commands(Codec.utf8())
+                .replies(Codec.int64())
+                .addresses(List.of("127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"))
+                .transport(transport)
+                .open()) {
+      for (String guest : guests) {
+        Outcome<Long> outcome = client.submitAndWait(guest);
+        if (outcome instanceof Outcome.Committed<Long> committed) {
+          System.out.println(guest + ": " + committed.reply());
+        } else {
+          System.out.println(outcome); // NotCommitted had no effect; Unknown may have one.
+        }
+      }
+    }
+  }
+
+  private Client() {}
+}

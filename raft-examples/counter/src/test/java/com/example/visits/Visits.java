@@ -1,0 +1,62 @@
+package com.example.visits;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.Snapshottable;
+import io.bowline.raft.StateMachine;
+import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.model.Codec;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Counts visits. A command or query is a guest's name, and the reply is that guest's count. */
+final class Visits implements StateMachine<String, Long>, Snapshottable {
+  private final Map<String, Long> counts = new TreeMap<>();
+
+  @Override
+  public void apply(CommittedBatch<String, Long> batch) {
+    while (batch.next()) {
+      batch.reply(counts.merge(batch.command(), 1L, Long::sum));
+    }
+  }
+
+  @Override
+  public Long query(String guest) {
+    return counts.getOrDefault(guest, 0L);
+  }
+
+  @Override
+  public StateSnapshot snapshot() {
+    // Copy now, because the lambda runs on another thread while apply() continues.
+    Map<String, Long> copy = new TreeMap<>(counts);
+    return stream -> {
+      DataOutputStream out = new DataOutputStream(stream);
+      out.writeInt(copy.size());
+      for (Map.Entry<String, Long> entry : copy.entrySet()) {
+        byte[] guest = Codec.utf8().encode(entry.getKey());
+        out.writeInt(guest.length);
+        out.write(guest);
+        out.writeLong(entry.getValue());
+      }
+    };
+  }
+
+  @Override
+  public void restore(InputStream stream) throws IOException {
+    DataInputStream in = new DataInputStream(stream);
+    counts.clear();
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      byte[] guest = in.readNBytes(in.readInt());
+      counts.put(Codec.utf8().decode(ByteBuffer.wrap(guest)), in.readLong());
+    }
+  }
+
+  /** Lets the simulator compare replicas. */
+  long stateHash() {
+    return counts.hashCode();
+  }
+}

@@ -1,0 +1,165 @@
+package io.bowline.raft.compatibility;
+
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.spi.ToolProvider;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Checks every Java block of the README and the manual. A block must either quote a source file of
+ * this repository, ignoring whitespace, or compile as statements inside {@link #TEMPLATE}.
+ */
+@Tag("slow")
+class DocSamplesTest {
+  private static final Path ROOT = Path.of("../..");
+  private static final List<String> MODULES =
+      List.of("raft-core", "raft-grpc-transport", "raft-testkit", "raft-examples");
+  private static final Pattern BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
+
+  /** The imports and variables that a sample may use without declaring them. */
+  private static final String TEMPLATE =
+      """
+      import io.bowline.raft.*;
+      import io.bowline.raft.client.*;
+      import io.bowline.raft.disk.FileDisk;
+      import io.bowline.raft.grpc.*;
+      import io.bowline.raft.micrometer.MicrometerMetrics;
+      import io.bowline.raft.model.*;
+      import io.bowline.raft.opentelemetry.*;
+      import io.bowline.raft.storage.*;
+      import io.bowline.raft.storage.directory.Restoration;
+      import io.bowline.raft.testkit.linearizability.*;
+      import java.nio.file.*;
+      import java.security.SecureRandom;
+      import java.time.*;
+      import java.util.*;
+      import java.util.concurrent.*;
+      %s
+      class Sample {
+        RaftHost host;
+        GrpcTransport transport;
+        GroupBuilder<String, Long> group, builder;
+        RaftNode<String, Long> node, leader;
+        RaftClient<String, Long> client;
+        Membership members;
+        ClusterId cluster;
+        Path directory;
+        String address, clientToken;
+        Map<String, String> namesByToken;
+        Tls tls;
+        java.io.OutputStream out;
+        io.micrometer.core.instrument.MeterRegistry registry;
+        io.opentelemetry.api.OpenTelemetry openTelemetry;
+
+        static class Visits implements StateMachine<String, Long> {
+          public native void apply(CommittedBatch<String, Long> batch);
+          public native Long query(String guest);
+        }
+
+        void run() throws Exception {
+      %s
+        }
+      }
+      """;
+
+  private static final List<String> sources = new ArrayList<>();
+
+  @TempDir Path directory;
+
+  @BeforeAll
+  static void readSources() throws IOException {
+    for (String module : MODULES) {
+      addSources(ROOT.resolve(module));
+    }
+  }
+
+  /** Does not enter build output, which other modules may be changing. */
+  private static void addSources(Path path) throws IOException {
+    if (path.toString().endsWith(".java")) {
+      sources.add(withoutWhitespace(Files.readString(path)));
+    } else if (Files.isDirectory(path) && !path.endsWith("target") && !path.endsWith("resources")) {
+      try (Stream<Path> children = Files.list(path)) {
+        for (Path child : children.toList()) {
+          addSources(child);
+        }
+      }
+    }
+  }
+
+  static List<Path> pagesWithSamples() throws IOException {
+    List<Path> pages = new ArrayList<>(List.of(ROOT.resolve("README.md")));
+    try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
+      for (Path file : files.sorted().toList()) {
+        if (file.toString().endsWith(".md") && !samples(file).isEmpty()) {
+          pages.add(file);
+        }
+      }
+    }
+    return pages;
+  }
+
+  @ParameterizedTest
+  @MethodSource("pagesWithSamples")
+  void everySampleQuotesSourceOrCompiles(Path page) throws IOException {
+    StringBuilder errors = new StringBuilder();
+    for (String sample : samples(page)) {
+      String quote = withoutWhitespace(sample);
+      if (sources.stream().noneMatch(source -> source.contains(quote))) {
+        errors.append(compilerErrors(sample));
+      }
+    }
+
+    assertThat(errors).as("compiler errors in %s", page).isEmpty();
+  }
+
+  @Test
+  void sampleWithUnknownMethodIsRejected() throws IOException {
+    assertThat(compilerErrors("client.noSuchMethod();")).contains("noSuchMethod");
+  }
+
+  private static List<String> samples(Path page) throws IOException {
+    return BLOCK.matcher(Files.readString(page)).results().map(block -> block.group(1)).toList();
+  }
+
+  private static String withoutWhitespace(String text) {
+    return text.replaceAll("\\s+", "");
+  }
+
+  private String compilerErrors(String sample) throws IOException {
+    String imports = sample.lines().filter(line -> line.startsWith("import ")).collect(joining());
+    String body = sample.replaceAll("(?m)^import .*", "");
+    Path file =
+        Files.writeString(directory.resolve("Sample.java"), TEMPLATE.formatted(imports, body));
+    String classPath = System.getProperty("java.class.path");
+    StringWriter output = new StringWriter();
+    PrintWriter writer = new PrintWriter(output);
+    int status =
+        ToolProvider.findFirst("javac")
+            .orElseThrow()
+            .run(
+                writer,
+                writer,
+                "-proc:none",
+                "-encoding",
+                "UTF-8",
+                "-cp",
+                classPath,
+                file.toString());
+    return status == 0 ? "" : "javac failed:\n" + output;
+  }
+}
