@@ -14,6 +14,7 @@ import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -173,7 +174,11 @@ final class ReflectiveCodecs {
     private final List<Form> forms = new ArrayList<>();
 
     SealedForm(Class<?> sealed) {
-      for (Class<?> permitted : sealed.getPermittedSubclasses()) { // in order of declaration
+      // Sort, because javac lists implicit subclasses in the order in which it happens to compile
+      // them, and a seed must give the same run in every build.
+      Class<?>[] subclasses = sealed.getPermittedSubclasses();
+      Arrays.sort(subclasses, Comparator.comparing(Class::getName));
+      for (Class<?> permitted : subclasses) {
         cases.add(permitted);
         forms.add(of(permitted));
       }
