@@ -1,7 +1,6 @@
 package io.bowline.raft.logging;
 
-import java.util.Collections;
-import java.util.IdentityHashMap;
+import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -32,8 +31,8 @@ final class EscapedException extends Exception {
 
   /** Returns the exception itself if it is safe to print, and an escaped copy otherwise. */
   static @Nullable Throwable ifNeeded(@Nullable Throwable thrown) {
-    return thrown != null && needsEscaping(thrown, identitySet())
-        ? new EscapedException(thrown, identitySet())
+    return thrown != null && needsEscaping(thrown, new HashSet<>())
+        ? new EscapedException(thrown, new HashSet<>())
         : thrown;
   }
 
@@ -49,9 +48,5 @@ final class EscapedException extends Exception {
     // Some backends print toString() and others getMessage(); a subclass may override either.
     return ControlCharacters.occurIn(thrown.toString() + thrown.getMessage())
         || needsEscaping(thrown.getCause(), visited);
-  }
-
-  private static Set<Throwable> identitySet() {
-    return Collections.newSetFromMap(new IdentityHashMap<>());
   }
 }

@@ -26,12 +26,17 @@ class ArchitectureTest {
   private static final List<String> DOORS =
       List.of(
           "io.bowline.raft.disk.FileDisk",
+          "io.bowline.raft.disk.LockFile",
+          "io.bowline.raft.disk.OpenRetry",
           "io.bowline.raft.disk.LocalDiskFile",
           "io.bowline.raft.disk.ReadAheadFile",
           "io.bowline.raft.disk.ReadAheadScanner",
           "io.bowline.raft.disk.DirectIoChannel",
           "io.bowline.raft.model.DeflateCompression",
           "io.bowline.raft.storage.directory.DirectoryInspector",
+          "io.bowline.raft.storage.directory.LegacyDirectory",
+          "io.bowline.raft.storage.log.LegacyLog",
+          "io.bowline.raft.storage.directory.Migration",
           "io.bowline.raft.runtime.exec.RealEnvironment",
           "io.bowline.raft.runtime.exec.StageExecutor",
           "io.bowline.raft.client.ThreadClientEnvironment");

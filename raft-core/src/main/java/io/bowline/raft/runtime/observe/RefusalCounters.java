@@ -4,10 +4,11 @@ import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.model.RaftEvent;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.LongSupplier;
@@ -39,12 +40,11 @@ public final class RefusalCounters {
 
   // Of the raft stage.
   private final long[] measured = new long[KINDS.size()];
-  private final LogThrottle[] throttles = new LogThrottle[KINDS.size()];
+  private final Map<Integer, LogThrottle> throttles = new TreeMap<>();
 
   public RefusalCounters(EventFeed events, LongSupplier clock) {
     this.events = events;
     this.clock = clock;
-    Arrays.setAll(throttles, kind -> new LogThrottle(TOLD_AGAIN_NANOS));
   }
 
   /** One more. */
@@ -84,7 +84,10 @@ public final class RefusalCounters {
 
   private void tell(int kind) {
     if (events.isFollowed()
-        && throttles[kind].acquire(clock.getAsLong()) != LogThrottle.SUPPRESSED) {
+        && throttles
+                .computeIfAbsent(kind, unused -> new LogThrottle(TOLD_AGAIN_NANOS))
+                .acquire(clock.getAsLong())
+            != LogThrottle.SUPPRESSED) {
       events.tell(
           RaftEvent.Kind.REFUSAL,
           String.valueOf(last.get(kind)).replace("[]", "")
