@@ -22,10 +22,17 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One batch of a client's requests to one group: their bytes go on as they came. */
+/**
+ * Validates one batch of remote client requests for one group and submits them to the runtime.
+ * Commands are proposed as the bytes that the client sent, without re-encoding.
+ *
+ * <p>Created and run on the transport thread that received the batch.
+ */
 final class ClientRequestBatch<C, R> {
   private static final Refusal UNGREETED =
-      new Refusal.Closed("nothing is done on a connection that did not greet the group first");
+      new Refusal.Closed(
+          "the connection must complete the client handshake with the group before it "
+              + "sends requests");
 
   private final RaftNode<C, R> node;
   private final StateMachineAdapter<C, R> adapter;
@@ -48,7 +55,10 @@ final class ClientRequestBatch<C, R> {
     this.traces = node.runtime().traces();
   }
 
-  /** Executes what comes on a connection whose client knows which founding it talks to. */
+  /**
+   * Answers client handshakes and executes the other requests. A request is refused unless an
+   * earlier handshake on its connection confirmed the group's current bootstrap ID.
+   */
   void take(List<ClientRequest> batch, Greetings greetings) {
     FoundingId here = node.runtime().foundingId();
     if (here == null) {
@@ -72,9 +82,7 @@ final class ClientRequestBatch<C, R> {
         refuse(request.id(), told == null ? UNGREETED : new Refusal.OtherFounding(told, here));
       }
     }
-    execute(
-        greeted,
-        greetings.name()); // also none: a follower has linked this code when its leader goes
+    execute(greeted, greetings.name()); // even if empty, to warm up this code before a failover
   }
 
   private void greet(ClientRequest.Greet greet, FoundingId here, Greetings greetings) {
@@ -111,15 +119,18 @@ final class ClientRequestBatch<C, R> {
       } else if (request instanceof ClientRequest.CloseSession close) {
         proposals.add(proposal(request, EntryType.SESSION_CLOSE, close.session(), Payload.EMPTY));
       } else {
-        throw new AssertionError("no rule for request " + request);
+        throw new AssertionError("unhandled request type: " + request);
       }
     }
-    UserCodeGuard.clean("the codec of commands");
+    UserCodeGuard.clean("the command codec");
     offer(proposals, some -> node.runtime().propose(some, true), RemoteProposal::refused);
     offer(queries, some -> node.runtime().read(some, true), RemoteQuery::refused);
   }
 
-  /** All at once, or as many of the first ones as fit; the rest is refused. */
+  /**
+   * Submits all calls together. If the node is overloaded, submits the longest prefix that fits and
+   * refuses the rest.
+   */
   private static <T> void offer(
       List<T> calls, Function<List<T>, @Nullable Refusal> taker, BiConsumer<T, Refusal> refuser) {
     Refusal refusal = calls.isEmpty() ? null : taker.apply(calls);
@@ -150,7 +161,7 @@ final class ClientRequestBatch<C, R> {
     int bytes = command.length();
     return bytes > config.maxCommandBytes()
         ? new Refusal.Invalid(
-            "a command of " + bytes + " bytes is over maxCommandBytes=" + config.maxCommandBytes())
+            "a command of " + bytes + " bytes exceeds maxCommandBytes=" + config.maxCommandBytes())
         : adapter.undecodable(command);
   }
 
@@ -160,7 +171,7 @@ final class ClientRequestBatch<C, R> {
     replies.add(new ClientReply.Refused(id, refusal, view.leader(), view.leaderAddress()));
   }
 
-  /** A client's command: ends as a reply in its connection's buffer. */
+  /** A proposal from a remote client. Its outcome is written to the connection's reply buffer. */
   private final class RemoteProposal extends Proposal {
     private final long id;
 
@@ -193,7 +204,7 @@ final class ClientRequestBatch<C, R> {
     }
   }
 
-  /** A client's query: decoded where it is asked, on the apply stage. */
+  /** A query from a remote client. It is decoded and executed on the apply stage. */
   private final class RemoteQuery extends Query {
     private final long id;
     private final Payload query;

@@ -4,69 +4,74 @@ import io.bowline.raft.model.StateRecord;
 import java.util.List;
 
 /**
- * A cursor over committed commands on their way to a {@link StateMachine}. What a session has seen
- * before does not occur here again (exactly once). Valid during one {@code apply}, for its thread.
- * An interface, so that a state machine can be tested with a list of commands and without a node.
+ * A cursor over the committed commands that a {@link StateMachine} must apply. Retries of session
+ * commands have already been filtered out, so each such command appears once.
  *
- * @param <C> a command
- * @param <R> a reply
+ * <p>A batch is valid only during one {@code apply} call, and only on the calling thread. Tests can
+ * implement this interface to drive a state machine without a node.
+ *
+ * @param <C> the command type
+ * @param <R> the reply type
  */
 public interface CommittedBatch<C, R> {
   /**
-   * Moves to the next command.
+   * Advances to the next command.
    *
-   * @return false after the last one
-   * @throws IllegalStateException if the command before got no reply
+   * @return false if there are no more commands
+   * @throws IllegalStateException if {@link #reply} was not called for the previous command
    */
   boolean next();
 
   /**
-   * Where this command stands in the log.
+   * Returns the log index of the current command.
    *
-   * @return its index, from 1, growing
+   * @return at least 1, and higher for each later command
    */
   long index();
 
   /**
-   * The replicated time: the same on every replica, never falling along the log, no wall clock.
+   * Returns the replicated time of the current command. It is the same on every replica and never
+   * decreases along the log. It is not wall-clock time.
    *
-   * @return nanoseconds since an arbitrary instant of the group
+   * @return nanoseconds since an arbitrary origin that is fixed for the group
    */
   long timeNanos();
 
   /**
-   * The group's application level at this command: the same on every replica, never falling along
-   * the log. It can rise between two commands of one batch; when {@link #next} has returned false
-   * it is the level behind the batch. See docs/guide/state-machine.md.
+   * Returns the group's application level (the version of the application's behavior that is
+   * enabled) at the current command. It is the same on every replica and never decreases along the
+   * log, but it can rise within a batch. Once {@link #next} has returned false, it is the level
+   * after the batch. See docs/guide/state-machine.md.
    *
-   * @return from 1, never above {@link GroupBuilder#applicationLevel}; 1 by default, for tests
-   *     without a node
+   * @return from 1 to {@link GroupBuilder#applicationLevel}; the default implementation, meant for
+   *     tests, returns 1
    */
   default int applicationLevel() {
     return 1;
   }
 
   /**
-   * This command, decoded now from the bytes that every replica holds.
+   * Decodes the current command from its log entry. Each call decodes it again.
    *
    * @return the command
    */
   C command();
 
   /**
-   * Replies to this command.
+   * Sets the reply to the current command.
    *
-   * @param reply what its proposer is told; not null
-   * @throws IllegalStateException if it has a reply already; the node halts
+   * @param reply the value that the proposer receives; not null
+   * @throws IllegalStateException if the command already has a reply; the node then halts
    */
   void reply(R reply);
 
   /**
-   * For a {@link DurableState}, which stores them in the transaction that holds the effects of
-   * these commands. Comes when {@link #next} has returned false, also where that was at once.
+   * Returns the library's bookkeeping records, which a {@link DurableState} must store in the same
+   * transaction as the effects of this batch. Call it after {@link #next} has returned false, even
+   * if the batch had no commands.
    *
-   * @return records to be put or deleted; none by default, for tests without a node
-   * @throws IllegalStateException if commands are left
+   * @return the records to put or delete; the default implementation, meant for tests, returns none
+   * @throws IllegalStateException if commands remain in the batch
    */
   default List<StateRecord> records() {
     return List.of();

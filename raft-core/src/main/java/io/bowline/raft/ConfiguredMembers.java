@@ -10,23 +10,24 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The list of members as the embedder gives it at a start. Once the group is founded it tells where
- * else to dial and changes nothing: a start script is older than the group's last change.
+ * The member list that the application passes when it opens a group. After bootstrap the list only
+ * supplies fallback addresses and never changes the membership, because a startup configuration may
+ * be older than the last membership change.
  */
 record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
 
-  /** A founding that has begun with one list does not go on with another (identity 9). */
+  /** Rejects a different member list while bootstrap is still in progress (identity 9). */
   void requireSameWhileFounding(Identity stored) throws RaftException {
     boolean founds = !stored.founding().isComplete() && !stored.past().joined();
     if (founds && list.listHash() != stored.list().listHash()) {
       throw new RaftException(
           "the directory of group '"
               + group
-              + "' was made with the list "
+              + "' was created with the member list "
               + text(stored.list())
-              + ", and is opened with "
+              + ", but is being opened with "
               + text(list)
-              + ": give it the list it was made with, or call resume()");
+              + ". Pass the original list, or call resume()");
     }
   }
 
@@ -37,10 +38,10 @@ record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
   }
 
   /**
-   * Says in the log where it differs from the membership in force.
+   * Logs a warning if the configured list differs from the current membership.
    *
-   * @param log of the node
-   * @param founded if not, that is only what the directory was made with
+   * @param log the node's logger
+   * @param founded whether bootstrap is complete; until then only this node's address is compared
    */
   void sayDifferences(Membership inForce, boolean founded, GuardedLogger log) {
     warnIfElsewhere(inForce, log);
@@ -48,11 +49,12 @@ record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
     if (!differences.isEmpty()) {
       log.warn(
           null,
-          "the list that "
+          "the member list configured for "
               + self
-              + " is opened with is not its stored membership: "
+              + " differs from its stored membership: "
               + String.join("; ", differences)
-              + ". It only tells where else to dial; RaftAdmin changes the membership",
+              + ". The list only supplies fallback addresses; use RaftAdmin to change the"
+              + " membership",
           "given",
           list.describe(),
           "inForce",
@@ -65,7 +67,7 @@ record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
     for (Member given : list.members()) {
       Member stored = inForce.member(given.id());
       if (stored == null) {
-        differences.add(given.id() + " is no member");
+        differences.add(given.id() + " is not a member");
       } else if (!stored.address().equals(given.address()) && !given.id().equals(self)) {
         differences.add(given.id() + " is at " + stored.address() + ", not " + given.address());
       }
@@ -74,13 +76,14 @@ record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
         .map(Member::id)
         .distinct()
         .filter(id -> list.member(id) == null)
-        .forEach(id -> differences.add(id + " is a member too"));
+        .forEach(id -> differences.add(id + " is a member but is not listed"));
     return differences;
   }
 
   /**
-   * Others dial where the stored membership says, unless they are given this list too: a node that
-   * is elsewhere reaches them, and gets no entries.
+   * Warns if this node's configured address differs from its stored one. Peers connect to the
+   * stored address unless they are configured with the new one too, so this node may be able to
+   * reach them and yet receive no entries.
    */
   private void warnIfElsewhere(Membership inForce, GuardedLogger log) {
     Member there = inForce.member(self);
@@ -89,11 +92,12 @@ record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
       log.warn(
           null,
           self
-              + " is opened as "
+              + " is configured with the address "
               + here.address()
-              + ", its stored address is "
+              + ", but its stored address is "
               + there.address()
-              + ": others look for it there, until it is moved or they are opened with this list too");
+              + ". Peers use the stored address until you move the member or configure "
+              + "them with this list too");
     }
   }
 }

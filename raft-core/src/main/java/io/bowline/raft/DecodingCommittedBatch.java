@@ -5,7 +5,7 @@ import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.runtime.apply.Applier;
 import java.util.List;
 
-/** The committed commands of a node, decoded as they are asked for. */
+/** Presents the apply stage's cursor as a {@link CommittedBatch}, decoding commands on demand. */
 final class DecodingCommittedBatch<C, R> implements CommittedBatch<C, R> {
   private final Applier.Commands cursor;
   private final Codec<C> commands;
@@ -47,7 +47,9 @@ final class DecodingCommittedBatch<C, R> implements CommittedBatch<C, R> {
   public void reply(R reply) {
     if (reply == null) {
       throw new IllegalStateException(
-          "the reply at index " + index() + " is null: reply something");
+          "the state machine replied null to the command at index "
+              + index()
+              + ". Replies must not be null");
     }
     cursor.reply(reply);
   }

@@ -4,33 +4,33 @@ import io.bowline.raft.model.StateRecord;
 import java.util.List;
 
 /**
- * Implemented by a {@link StateMachine} whose state outlives the process by itself, such as one in
- * an embedded database. A node that starts then goes on behind the last entry that the state holds,
- * and applies none twice.
+ * Implemented by a {@link StateMachine} that persists its own state, for example in an embedded
+ * database. After a restart, the node resumes after the last entry that the state contains and
+ * applies no entry twice.
  *
- * <p>For that the machine keeps some small records for the library: how far the state is, the
- * sessions, and the replies that a retry may still ask for. Each {@code apply} ends with {@link
- * CommittedBatch#records()}, which belong into the transaction that holds the effects of its
- * commands. A transaction may span batches, and need not be forced to the disk: what is lost with
- * it is applied again from the log.
+ * <p>To make that possible, the state machine stores a few small records for the library: the
+ * applied index, the sessions, and the replies kept for retries. At the end of each {@code apply},
+ * write {@link CommittedBatch#records()} in the same transaction as the effects of the commands. A
+ * transaction may span several batches and needs no fsync: if a crash loses it, its commands are
+ * applied again from the log.
  */
 public interface DurableState extends Snapshottable {
   /**
-   * All records that are stored; none in a new state. Called when the group is opened, before
-   * anything else and by the thread that opens it, and before a {@link #restore}.
+   * Returns all stored library records; a new state has none. This is the first method called when
+   * the group is opened, on the opening thread. It is also called before each {@link #restore}.
    *
-   * @return those that were put and not deleted since, in any order
-   * @throws Exception keeps the group from being opened
+   * @return the records that were put and not deleted since, in any order
+   * @throws Exception if the records cannot be read; the group then fails to open
    */
   List<StateRecord> stored() throws Exception;
 
   /**
-   * Stores records in a transaction of their own, which is on the disk when this returns. Called
-   * before and after a {@link #restore}, which may therefore take as many transactions as it likes:
-   * one that was broken off is begun anew by the next start.
+   * Stores records in a separate transaction, which must be durable when this method returns. The
+   * library calls it before and after each {@link #restore}, so that the next startup can detect
+   * and repeat an interrupted restore. A restore may therefore use any number of transactions.
    *
-   * @param changes to be put and deleted, all or none
-   * @throws Exception halts the node
+   * @param changes the records to put or delete atomically
+   * @throws Exception if the records cannot be stored; the node then halts
    */
   void store(List<StateRecord> changes) throws Exception;
 }

@@ -18,8 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 
 /**
- * Makes and destroys the members of groups on named hosts: this one, and those with which it shares
- * any group. Each needs a {@link HostDirectory}, whose factory says what the group replicates.
+ * Creates and destroys replicas of groups, on this host or on any host that shares a group with it.
+ * Each target host needs a {@link HostDirectory}, whose {@link GroupFactory} supplies the state
+ * machine.
  *
  * <p>A call is retried until it is answered or times out. A host refuses it as stale if that host
  * has created or destroyed a replica of the group since the call started, or if it has restarted
@@ -28,8 +29,8 @@ import java.util.function.LongFunction;
  * order. The check needs a release that supports it on both hosts. With an older host on either
  * side, calls still work but a late one is obeyed.
  *
- * <p>Safe from any thread; no method blocks. Each future completes once and never exceptionally, on
- * the callback executor, with the hosts that have not done it in the time of {@link
+ * <p>Thread-safe and non-blocking. Futures complete on the callback executor, never exceptionally.
+ * The outcome lists the hosts that failed or did not finish within the timeout set by {@link
  * RaftAdmin#within}.
  */
 public final class GroupAdmin {
@@ -42,12 +43,12 @@ public final class GroupAdmin {
   }
 
   /**
-   * Has each initial member bootstrapped; the group serves when all have met
-   * (docs/design/identity.md).
+   * Creates a group by bootstrapping a replica on each initial member's host. The group serves
+   * requests once all of them have connected and completed bootstrap (docs/design/identity.md).
    *
-   * @param group an id that is free, or whose group was destroyed on all of them
-   * @param initial its voters
-   * @return what became of it on each
+   * @param group an ID that is unused, or whose group was destroyed on all of these hosts
+   * @param initial the initial voters
+   * @return the outcome for each host
    */
   public CompletableFuture<GroupsOutcome<NodeId>> create(GroupId group, Membership initial) {
     return ask(
@@ -56,26 +57,27 @@ public final class GroupAdmin {
   }
 
   /**
-   * Has a node {@linkplain GroupBuilder#join join}, so that {@link RaftAdmin#add} finds it.
+   * Creates an empty replica that {@linkplain GroupBuilder#join joins} a group. Call {@link
+   * RaftAdmin#add} afterwards to make it a member.
    *
-   * @param group that exists
-   * @param on the host that is to get a member
-   * @return what became of it
+   * @param group an existing group
+   * @param on the host on which to create the replica
+   * @return the outcome for that host
    */
   public CompletableFuture<GroupsOutcome<NodeId>> join(GroupId group, NodeId on) {
     return ask(List.of(on), errand -> new HostMessage.Make(errand, group, null));
   }
 
   /**
-   * Closes members and removes all that they have, for good: all of a group, or one that was
-   * removed from it. Nothing asks whether the group still needs them. Each host calls {@link
-   * GroupFactory#destroyed} before it answers.
+   * Closes replicas and permanently deletes their data. Use it for all replicas of a group, or for
+   * a replica that was removed from its group. There is no check that the group can do without
+   * them. Each host calls {@link GroupFactory#destroyed} before it answers.
    *
-   * @param group its id
-   * @param founding as {@link FoundingStatus#founding} or an outcome has it: a member that is
-   *     complete under another one stays
-   * @param on the hosts; one that has no such member is done
-   * @return what became of it on each
+   * @param group the group ID
+   * @param founding the group's bootstrap ID, from {@link FoundingStatus#founding} or from an
+   *     outcome; a replica that completed bootstrap with another ID is kept
+   * @param on the target hosts; a host that has no such replica reports success
+   * @return the outcome for each host
    */
   public CompletableFuture<GroupsOutcome<NodeId>> destroy(
       GroupId group, FoundingId founding, Collection<NodeId> on) {

@@ -22,10 +22,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a group's node; {@link #bootstrap} or {@link #resume} opens it.
+ * Configures and opens this host's replica of one group. Finish with {@link #bootstrap}, {@link
+ * #resume}, {@link #bootstrapOrResume} or {@link #join}, which block while they open the storage.
  *
- * @param <C> a command
- * @param <R> a reply
+ * <p>Not thread-safe.
+ *
+ * @param <C> the command and query type
+ * @param <R> the reply type
  */
 public final class GroupBuilder<C, R> {
   private final RaftHost host;
@@ -48,10 +51,10 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Required.
+   * Sets the codec for commands and queries. Required.
    *
-   * @param codec for commands and queries
-   * @return this
+   * @param codec the codec
+   * @return this builder
    */
   public GroupBuilder<C, R> commands(Codec<C> codec) {
     commands = codec;
@@ -59,11 +62,14 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Required. Sessions keep replies as they are encoded, within bounds in bytes: a value must have
-   * the same bytes on every replica, and in every version until the application level is raised.
+   * Sets the codec for replies. Required.
    *
-   * @param codec for replies
-   * @return this
+   * <p>Sessions cache encoded replies, and the cache is limited by size. A reply must therefore
+   * encode to the same bytes on every replica, and in every version of the application until the
+   * application level is raised.
+   *
+   * @param codec the codec
+   * @return this builder
    */
   public GroupBuilder<C, R> replies(Codec<R> codec) {
     replies = codec;
@@ -71,10 +77,10 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Where the log is kept: a directory of this group's own. This or {@link #storage} is required.
+   * Sets the directory for this replica's log and snapshots. Set either this or {@link #storage}.
    *
-   * @param path made by bootstrap if it is not there
-   * @return this
+   * @param path a directory that no other replica uses; bootstrap creates it if necessary
+   * @return this builder
    */
   public GroupBuilder<C, R> directory(Path path) {
     directory = path;
@@ -82,10 +88,10 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Another place for the log than a directory.
+   * Sets a storage provider to use instead of {@link #directory}.
    *
-   * @param place not open yet
-   * @return this
+   * @param place a provider whose storage is not open yet
+   * @return this builder
    */
   public GroupBuilder<C, R> storage(StorageProvider place) {
     storage = place;
@@ -93,10 +99,10 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Default: {@link StorageOptions#defaults()}.
+   * Sets the options of the log in {@link #directory}.
    *
-   * @param options of the log in {@link #directory}
-   * @return this
+   * @param options the options; by default {@link StorageOptions#defaults()}
+   * @return this builder
    */
   public GroupBuilder<C, R> storageOptions(StorageOptions options) {
     storageOptions = options;
@@ -104,10 +110,10 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Default: {@link RaftConfig#defaults()}.
+   * Sets this node's timeouts and limits.
    *
-   * @param settings this node's own
-   * @return this
+   * @param settings the configuration; by default {@link RaftConfig#defaults()}
+   * @return this builder
    */
   public GroupBuilder<C, R> config(RaftConfig settings) {
     config = settings;
@@ -115,11 +121,11 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * When snapshots are taken, if the state machine is {@link Snapshottable}. Default: {@link
-   * SnapshotConfig#defaults()}.
+   * Sets when and how fast this node takes snapshots, if the state machine is {@link
+   * Snapshottable}.
    *
-   * @param settings this node's own
-   * @return this
+   * @param settings the configuration; by default {@link SnapshotConfig#defaults()}
+   * @return this builder
    */
   public GroupBuilder<C, R> snapshots(SnapshotConfig settings) {
     snapshots = settings;
@@ -127,10 +133,12 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Default: 1. See docs/guide/state-machine.md.
+   * Declares the highest application level (version of commands and behavior) that the codecs and
+   * state machine support. They must also support every lower level. See
+   * docs/guide/state-machine.md.
    *
-   * @param level the highest one that codecs and state machine know, with all below it
-   * @return this
+   * @param level at least 1; by default 1
+   * @return this builder
    */
   public GroupBuilder<C, R> applicationLevel(int level) {
     applicationLevel = level;
@@ -138,10 +146,10 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Default: nobody listens.
+   * Sets the listener for this node's events. By default there is none.
    *
-   * @param hears what becomes of the node
-   * @return this
+   * @param hears the listener
+   * @return this builder
    */
   public GroupBuilder<C, R> listener(RaftListener hears) {
     listener = hears;
@@ -149,16 +157,19 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Makes this member of a new group and opens it. Every initial member is bootstrapped once, with
-   * the same list of voters; the group serves when all of them have written its founding record
-   * (docs/design/identity.md), until then calls are refused with {@link
-   * io.bowline.raft.model.Refusal.NotFounded}. A single member is founded at once.
+   * Creates and opens this host's replica of a new group.
    *
-   * @param initial all initial members, this one among them
-   * @return the node, running
-   * @throws io.bowline.raft.model.ConfigException naming every problem at once
-   * @throws RaftException if there is a member already ({@link RaftException#reason}), or it cannot
-   *     be made
+   * <p>Call it once on every initial member, with the same list of voters. The group serves
+   * requests after all of them have stored the bootstrap record (docs/design/identity.md). Until
+   * then, requests are refused with {@link io.bowline.raft.model.Refusal.NotFounded}. A
+   * single-member group completes bootstrap immediately.
+   *
+   * @param initial all initial members, including this node
+   * @return the running node
+   * @throws io.bowline.raft.model.ConfigException if the settings are invalid; it lists every
+   *     problem
+   * @throws RaftException if the storage already holds a replica (see {@link RaftException#reason})
+   *     or cannot be created
    */
   public RaftNode<C, R> bootstrap(Membership initial) throws RaftException {
     check(initial);
@@ -169,23 +180,25 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Opens a member that was bootstrapped or has joined before.
+   * Opens an existing replica that was created by a bootstrap or a join.
    *
-   * @return the node, running
-   * @throws io.bowline.raft.model.ConfigException naming every problem at once
-   * @throws RaftException if there is none, it is locked, belongs to somebody else, or is damaged
+   * @return the running node
+   * @throws io.bowline.raft.model.ConfigException if the settings are invalid; it lists every
+   *     problem
+   * @throws RaftException if the storage is missing, locked or corrupt, or belongs to another node,
+   *     group or cluster
    */
   public RaftNode<C, R> resume() throws RaftException {
     return resumeWith(null);
   }
 
   /**
-   * As {@link #resume()}. A member that does not answer at its stored address is also tried where
-   * the hints say. They change nothing, and the log says where they differ from the membership.
+   * Like {@link #resume()}, with fallback addresses for members that do not answer at their stored
+   * address. The hints never change the membership; differences are logged as warnings.
    *
-   * @param hints ids and addresses, of any members
-   * @return the node, running
-   * @throws RaftException as {@link #resume()}
+   * @param hints the IDs and addresses of some or all members
+   * @return the running node
+   * @throws RaftException in the same cases as {@link #resume()}
    */
   public RaftNode<C, R> resume(Membership hints) throws RaftException {
     return resumeWith(Objects.requireNonNull(hints, "hints"));
@@ -200,17 +213,20 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Resumes what a bootstrap or a join has made here before, else bootstraps. For the first start
-   * only: a node whose disk was lost comes back as a stranger, which its peers do not count, and
-   * when all directories are lost a second group begins in silence. Where the data must be there,
-   * use {@link #resume}. A single member first listens for two election timeouts whether its group
-   * has moved elsewhere (identity 10).
+   * Resumes the replica if the storage holds one, and otherwise bootstraps it.
    *
-   * @param initial all initial members, this one among them; once the group is founded, hints as
-   *     for {@link #resume(Membership)}
-   * @return the node, running
-   * @throws io.bowline.raft.model.ConfigException naming every problem at once
-   * @throws RaftException as {@link #bootstrap} and {@link #resume}
+   * <p>Use this method for the first start only, and {@link #resume} whenever the data must exist.
+   * This method cannot detect lost data: a node that lost its disk returns as a new incarnation,
+   * which does not count toward the quorum, and if all members lose their disks they silently form
+   * a new, empty group. Before a single member bootstraps, it waits two election timeouts for
+   * contact from an existing group that has moved to other nodes (identity 10).
+   *
+   * @param initial all initial members, including this node; after bootstrap they serve only as
+   *     hints, as in {@link #resume(Membership)}
+   * @return the running node
+   * @throws io.bowline.raft.model.ConfigException if the settings are invalid; it lists every
+   *     problem
+   * @throws RaftException in the same cases as {@link #bootstrap} and {@link #resume}
    */
   public RaftNode<C, R> bootstrapOrResume(Membership initial) throws RaftException {
     check(initial);
@@ -221,13 +237,15 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Makes this a node that joins a group which exists, and opens it. It serves nobody before the
-   * leader has added it: {@link RaftAdmin#add}. A directory that this call has made, or that was
-   * renewed, is resumed: a start script may always call it.
+   * Creates and opens an empty replica for an existing group. It serves no requests until the
+   * leader adds it with {@link RaftAdmin#add}. A directory created by an earlier join or by the
+   * {@code renew} command is resumed, so it is safe to call this method at every startup.
    *
-   * @return the node, running
-   * @throws io.bowline.raft.model.ConfigException naming every problem at once
-   * @throws RaftException if {@link #bootstrap} has made the directory, or as {@link #resume}
+   * @return the running node
+   * @throws io.bowline.raft.model.ConfigException if the settings are invalid; it lists every
+   *     problem
+   * @throws RaftException if {@link #bootstrap} created the directory, or in the same cases as
+   *     {@link #resume}
    */
   public RaftNode<C, R> join() throws RaftException {
     check(List.of(), null);
@@ -263,17 +281,17 @@ public final class GroupBuilder<C, R> {
   }
 
   private void check(Membership initial) {
-    Objects.requireNonNull(initial, "initial=null: give the list of all initial members");
+    Objects.requireNonNull(initial, "initial=null: pass the list of all initial members");
     check(InitialMembersValidator.problems(initial, host.node()), initial.settings());
   }
 
   private void check(List<String> ofList, @Nullable GroupSettings settings) {
     Problems problems = new Problems("group '" + group + "'");
-    problems.given("group", group, "name the group");
-    problems.given("stateMachine", stateMachine, "give what is to be replicated");
-    problems.given("commands", commands, "give it the codec of commands");
+    problems.given("group", group, "pass a group ID");
+    problems.given("stateMachine", stateMachine, "pass the state machine to replicate");
+    problems.given("commands", commands, "set the command codec");
     problems.within("applicationLevel", applicationLevel, 1, Integer.MAX_VALUE);
-    problems.given("replies", replies, "give it the codec of replies");
+    problems.given("replies", replies, "set the reply codec");
     problems.unless(
         directory == null ^ storage == null,
         "directory=%s and storage=%s: set exactly one of them",
@@ -281,7 +299,7 @@ public final class GroupBuilder<C, R> {
         storage);
     problems.unless(
         config.maxBatchBytes() <= host.maxMessageBytes(),
-        "maxBatchBytes=%d does not fit the host's maxMessageBytes=%d",
+        "maxBatchBytes=%d exceeds the host's maxMessageBytes=%d",
         config.maxBatchBytes(),
         host.maxMessageBytes());
     ofList.forEach(problem -> problems.unless(false, "%s", problem));
@@ -309,15 +327,15 @@ public final class GroupBuilder<C, R> {
             world.executor(NodeEnvironment.Stage.BACKGROUND));
   }
 
-  /** Bootstraps or resumes a storage. */
+  /** Opens storage by bootstrapping, joining or resuming. */
   private interface Opening {
     RaftStorage open(StorageProvider place) throws StorageException;
   }
 
   /**
-   * Opens what the opening gives.
+   * Opens the storage, then builds, registers and starts the node.
    *
-   * @param given the list that the embedder named; null if it named none
+   * @param given the member list that the application passed, or null if it passed none
    */
   private RaftNode<C, R> open(
       String call,
@@ -359,7 +377,7 @@ public final class GroupBuilder<C, R> {
             world.log(GroupBuilder.class));
       }
       return node;
-    } catch (RuntimeException | Error e) { // nothing that was opened is left behind
+    } catch (RuntimeException | Error e) { // release everything that was opened
       if (node != null) {
         var unused = node.end(Duration.ZERO);
       }

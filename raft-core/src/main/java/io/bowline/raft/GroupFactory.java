@@ -2,16 +2,20 @@ package io.bowline.raft;
 
 import io.bowline.raft.model.GroupId;
 
-/** Describes the groups of a {@link HostDirectory}: at each start, and when one is made. */
+/**
+ * Supplies the state machine, codecs and settings for each group in a {@link HostDirectory}. The
+ * host calls it whenever it creates or reopens a replica.
+ */
 @FunctionalInterface
 public interface GroupFactory {
   /**
-   * Called on threads of the host, for several groups at once.
+   * Configures one group. Called on host threads, possibly for several groups concurrently. An
+   * exception prevents only this group from opening.
    *
-   * @param host that will serve it
-   * @param group its id, which says what it is for
-   * @return {@link RaftHost#group} with a new state machine and its codecs, and without a directory
-   *     or a storage; what is thrown keeps this one group from being opened
+   * @param host the host that will run the replica
+   * @param group the group ID
+   * @return a builder from {@link RaftHost#group}, with a new state machine and its codecs but with
+   *     no directory or storage
    */
   GroupBuilder<?, ?> describe(RaftHost host, GroupId group);
 

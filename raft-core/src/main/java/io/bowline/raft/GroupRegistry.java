@@ -12,11 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes that a host serves, and those that are not closed to the end. Safe from any thread. */
+/** Tracks the nodes of a host from the time they open until they are fully closed. Thread-safe. */
 final class GroupRegistry {
   final Map<GroupId, RaftNode<?, ?>> open = new ConcurrentHashMap<>();
 
-  /** Also those whose group may be opened again. */
+  /**
+   * All nodes that are not fully closed, including those that have already released their storage.
+   */
   private final Set<RaftNode<?, ?>> unclosed = new LinkedHashSet<>();
 
   private final NodeId node;
@@ -26,19 +28,19 @@ final class GroupRegistry {
     this.node = node;
   }
 
-  /** Serves that node from now on; null, or why not. */
+  /** Registers a node. Returns null on success, or otherwise the reason for the failure. */
   synchronized @Nullable String add(RaftNode<?, ?> opened) {
     if (closed) {
       return closedText();
     }
     if (open.putIfAbsent(opened.group(), opened) != null) {
-      return "group '" + opened.group() + "' was opened on this host meanwhile";
+      return "group '" + opened.group() + "' was opened concurrently on this host";
     }
     unclosed.add(opened);
     return null;
   }
 
-  /** Refuses what would be opened on a host that is closed. */
+  /** Throws if the host is closed. */
   void requireOpen() throws RaftException {
     if (closed) {
       throw new RaftException(closedText());
@@ -46,10 +48,10 @@ final class GroupRegistry {
   }
 
   private String closedText() {
-    return "host " + node + " is closed: open another one for this group";
+    return "host " + node + " is closed. Open the group on a new host";
   }
 
-  /** Its directory is free: the group may be opened again. */
+  /** Records that the node has released its storage, so that its group can be opened again. */
   void released(RaftNode<?, ?> ended) {
     open.remove(ended.group(), ended);
   }
@@ -59,10 +61,10 @@ final class GroupRegistry {
   }
 
   /**
-   * Closes all at the same time, and takes none any more.
+   * Closes all nodes concurrently and rejects new ones.
    *
-   * @param behind runs when the last one is closed, also if that is later
-   * @return whether that was in time
+   * @param behind runs after the last node has closed, even if that is after the timeout
+   * @return whether all nodes closed within the timeout
    */
   boolean close(Duration patience, Runnable behind) {
     List<RaftNode<?, ?>> nodes;
@@ -79,7 +81,7 @@ final class GroupRegistry {
     return all;
   }
 
-  /** The other members of all groups. */
+  /** Returns the other hosts that share at least one group with this host. */
   Set<NodeId> hosts() {
     Set<NodeId> hosts = new TreeSet<>();
     open.values()

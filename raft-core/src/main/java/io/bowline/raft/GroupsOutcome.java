@@ -7,22 +7,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * The end of one piece of work on several groups, or on several hosts.
+ * The result of an operation on several groups or several hosts.
  *
- * @param problems for each that is not known to be done, why; to ask again does no harm
- * @param <K> a group or a host
+ * @param problems an error message for each group or host on which the operation is not known to
+ *     have succeeded; it is safe to retry
+ * @param <K> the type of the group or host ID
  */
 public record GroupsOutcome<K>(Map<K, String> problems) {
   /**
-   * Whether all are done.
+   * Returns whether the operation succeeded everywhere.
    *
-   * @return true if there is no problem
+   * @return true if there are no problems
    */
   public boolean isDone() {
     return problems.isEmpty();
   }
 
-  /** When all have ended; each with its problem, which is empty if it is done. */
+  /** Combines the individual results. Each is an error message, or an empty string for success. */
   static <K extends Comparable<K>> CompletableFuture<GroupsOutcome<K>> of(
       Map<K, CompletableFuture<String>> all, Executor callbacks) {
     return CompletableFuture.allOf(all.values().toArray(new CompletableFuture<?>[0]))

@@ -26,16 +26,17 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory for many groups of one host, with one lock and one log: all that wait for its disk
- * share a force, and a force that fails halts all of them. See docs/guide/multi-group.md.
+ * A directory that stores many groups of one host in a single shared log, under a single lock.
+ * Concurrent writes from different groups share one fsync, and a failed fsync halts all of the
+ * groups. See docs/guide/multi-group.md.
  *
- * <p>Safe from any thread; no method blocks. Each future completes once and never exceptionally, on
- * the callback executor. Its host closes it.
+ * <p>Thread-safe and non-blocking. Futures complete on the callback executor, never exceptionally.
+ * The directory is closed with its host.
  */
 public final class HostDirectory {
   private static final GuardedLogger LOG = GuardedLogger.of(HostDirectory.class);
 
-  /** Opens or ends a group; blocks. */
+  /** A blocking operation that opens or destroys a replica. */
   private interface Work {
     void run() throws RaftException, StorageException;
   }
@@ -85,48 +86,49 @@ public final class HostDirectory {
   }
 
   /**
-   * The groups that it holds.
+   * Returns the groups stored in this directory, whether or not they are open.
    *
-   * @return open or not, in the order of their ids
+   * @return the group IDs, sorted
    */
   public SortedSet<GroupId> groups() {
     return log.groups();
   }
 
   /**
-   * For a group that is opened by hand.
+   * Returns the storage provider for a group that the application opens itself.
    *
-   * @param group its id
-   * @return for {@link GroupBuilder#storage}
+   * @param group the group ID
+   * @return the provider to pass to {@link GroupBuilder#storage}
    */
   public StorageProvider place(GroupId group) {
     return log.place(group);
   }
 
   /**
-   * What its log takes on the disk.
+   * Returns the size of the shared log on disk.
    *
-   * @return at most twice {@link #liveBytes} and three segments, once what is void has been freed
+   * @return the size in bytes; after obsolete data has been reclaimed, at most twice {@link
+   *     #liveBytes} plus three segments
    */
   public long logBytes() {
     return log.bytes();
   }
 
   /**
-   * What still counts in its log.
+   * Returns how much of the shared log is still needed.
    *
-   * @return bytes of the entries that no snapshot stands for, and of ballots and foundings
+   * @return the bytes of entries that no snapshot covers, plus term, vote and bootstrap records
    */
   public long liveBytes() {
     return log.liveBytes();
   }
 
   /**
-   * Opens all groups that it holds and that are not open, as fast as they find their leaders: 20 a
-   * second if they find none.
+   * Opens all stored groups that are not open yet. To avoid an election storm, groups are opened
+   * only as fast as they find leaders, or about 20 per second if none does.
    *
-   * @param progress hears how many have ended, on a thread of the host
-   * @return the groups that could not be opened; the others run
+   * @param progress receives the number of groups processed so far, on a host thread
+   * @return the groups that failed to open; all others are running
    */
   public CompletableFuture<GroupsOutcome<GroupId>> resumeAll(IntConsumer progress) {
     Map<GroupId, Work> all = new TreeMap<>();
@@ -135,11 +137,12 @@ public final class HostDirectory {
   }
 
   /**
-   * The same of these, by {@link GroupBuilder#bootstrapOrResume}: for the first start only.
+   * Opens the given groups with {@link GroupBuilder#bootstrapOrResume}, at the same pace as {@link
+   * #resumeAll}. Use it for the first start only.
    *
-   * @param initial the initial members of each
-   * @param progress hears how many have ended, on a thread of the host
-   * @return the groups that could not be opened; the others run
+   * @param initial the initial members of each group
+   * @param progress receives the number of groups processed so far, on a host thread
+   * @return the groups that failed to open; all others are running
    */
   public CompletableFuture<GroupsOutcome<GroupId>> bootstrapOrResumeAll(
       Map<GroupId, Membership> initial, IntConsumer progress) {
@@ -175,7 +178,7 @@ public final class HostDirectory {
     return opening.begin().whenComplete((outcome, never) -> openings.remove(opening));
   }
 
-  /** Ends with the problem, which is empty if it is done. */
+  /** Runs the operation in the background. The result is an error message, or empty on success. */
   private CompletableFuture<String> run(GroupId group, Work work) {
     workedOn.add(group);
     CompletableFuture<String> problem = new CompletableFuture<>();
@@ -223,7 +226,8 @@ public final class HostDirectory {
   }
 
   /**
-   * A founder, or without a list a node that joins; one that was made so before is left as it is.
+   * Bootstraps a replica, or creates a joining replica if {@code initial} is null. A replica that
+   * an identical request created earlier is kept, and opened if necessary.
    */
   CompletableFuture<String> make(GroupId group, @Nullable Membership initial) {
     return run(
@@ -236,7 +240,9 @@ public final class HostDirectory {
                   ? !found.past().joined()
                   : found.list().listHash() != initial.listHash())) {
             throw new RaftException(
-                "it holds another member of group '" + group + "': destroy that first");
+                "the host already has a different replica of group '"
+                    + group
+                    + "'. Destroy that first");
           } else if (found == null && initial == null) {
             describe(group).join();
           } else if (found == null) {
@@ -335,13 +341,18 @@ public final class HostDirectory {
   private @Nullable String otherFounding(GroupId group, FoundingId meant) {
     if (!holds(group)) {
       return host.groups.containsKey(group)
-          ? "its group '" + group + "' is in no host directory"
+          ? "the host's replica of group '" + group + "' is not stored in a host directory"
           : null;
     }
     try {
       Founding found = place(group).owner().founding();
       return found.isComplete() && !meant.equals(found.id())
-          ? "its group '" + group + "' is of founding " + found.id() + ", not of " + meant
+          ? "the host's replica of group '"
+              + group
+              + "' has bootstrap ID "
+              + found.id()
+              + ", not "
+              + meant
           : null;
     } catch (StorageException e) {
       return String.valueOf(e.getMessage());

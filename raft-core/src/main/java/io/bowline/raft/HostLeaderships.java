@@ -20,9 +20,17 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The groups that a host leads, as the balancer sees and moves them. */
+/**
+ * Connects the leader balancer to this host's groups: reports the groups that the host leads and
+ * starts leadership transfers.
+ *
+ * <p>Thread-safe. Each group's state is read on that group's Raft stage.
+ */
 final class HostLeaderships implements LeaderBalanceAgent.Groups {
-  /** One look at a group; as long as that rest of that node lasts, another would show the same. */
+  /**
+   * The last sample of a group. It stays valid while the node remains in the same quiescence
+   * period.
+   */
   private record Look(
       RaftNode<?, ?> node, long rest, long commitIndex, long atNanos, LeaderReport led) {}
 
@@ -58,7 +66,10 @@ final class HostLeaderships implements LeaderBalanceAgent.Groups {
     look(changed.iterator(), next, receiver);
   }
 
-  /** One after the other, so that no call waits behind all of them. */
+  /**
+   * Samples the groups one at a time, so that client requests never queue behind all of the
+   * samples.
+   */
   private void look(
       Iterator<RaftNode<?, ?>> left,
       Map<GroupId, Look> next,
@@ -103,7 +114,10 @@ final class HostLeaderships implements LeaderBalanceAgent.Groups {
                 / Math.max(1, now - last.atNanos()));
   }
 
-  /** One with a lower priority would yield again (protocol 29). */
+  /**
+   * Returns the voters that could take over leadership. Voters with a lower priority are excluded,
+   * because they would transfer it back (protocol 29).
+   */
   private List<NodeId> successors(RaftNode<?, ?> node, CoreStatus core) {
     Membership members = core.effective();
     Member self = members.member(host.node());

@@ -22,8 +22,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a host that belong to all of its groups, and its words with other hosts. Safe from
- * any thread.
+ * Owns the services that all groups of a host share: coalesced heartbeats, the cache budget, leader
+ * balancing and remote group requests. It also sends their host messages and dispatches incoming
+ * ones.
+ *
+ * <p>Thread-safe.
  */
 final class HostServices implements HostMessageSender {
   private static final GuardedLogger LOG = GuardedLogger.of(RaftHost.class);
@@ -38,7 +41,7 @@ final class HostServices implements HostMessageSender {
   private final HostResources sharing;
   private final @Nullable Duration quiesceAfter;
   private volatile @Nullable LeaderBalanceAgent balancing;
-  private volatile boolean tellFails; // told once, until a word has gone out again
+  private volatile boolean tellFails; // suppresses repeated warnings until a send succeeds
 
   HostServices(RaftHost host, @Nullable Duration quiesceAfter, long cacheBytes) {
     this.host = host;
@@ -52,7 +55,9 @@ final class HostServices implements HostMessageSender {
     this.requestHandler = new ReplicaRequestHandler(host, directories, requestGuard, this);
   }
 
-  /** {@code balancing} is the transport, if leaders are to be balanced. */
+  /**
+   * Validates the host's settings. {@code balancing} is null unless leader balancing is enabled.
+   */
   static void check(
       Problems problems,
       @Nullable Duration quiesceAfter,
@@ -74,7 +79,9 @@ final class HostServices implements HostMessageSender {
         new LeaderBalanceAgent(host.node(), host.environment(), this, new HostLeaderships(host));
   }
 
-  /** Of a group in that place; 0 for never. */
+  /**
+   * Returns the idle time after which a group with this storage quiesces, or 0 if it never does.
+   */
   long restAfterNanos(RaftConfig config, @Nullable StorageProvider place) {
     if (quiesceAfter == null && !SharedLog.isShared(place)) {
       return 0;
@@ -103,7 +110,10 @@ final class HostServices implements HostMessageSender {
             });
     if (failure != null && !tellFails) {
       LOG.about(host.node(), null)
-          .warn(failure, "the transport threw: words to other hosts are lost");
+          .warn(
+              failure,
+              "the transport threw while sending a host message; messages to other "
+                  + "hosts are being dropped");
     }
     tellFails = failure != null;
   }
@@ -127,12 +137,16 @@ final class HostServices implements HostMessageSender {
     }
   }
 
-  /** Before the groups are closed. */
+  /**
+   * Announces the shutdown to the transport and stops background work. Call it before closing the
+   * groups.
+   */
   void stop() {
     // Neither an exception nor an interrupt from the transport may keep the groups from closing.
     Throwable failure = UserCodeGuard.attempt(host.transport()::leaving);
     if (failure != null) {
-      LOG.about(host.node(), null).warn(failure, "the transport threw: the call is lost");
+      LOG.about(host.node(), null)
+          .warn(failure, "Transport.leaving threw; the host continues to close");
     }
     LeaderBalanceAgent balancer = balancing;
     if (balancer != null) {
@@ -141,7 +155,6 @@ final class HostServices implements HostMessageSender {
     errands.stop();
   }
 
-  /** Behind them. */
   void closeDirectories() {
     directories.forEach(HostDirectory::close);
   }

@@ -18,7 +18,10 @@ import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Hands all that comes in over the transport to the group that it is for. Never blocks. */
+/**
+ * Routes everything that the transport receives to the addressed group. Called on transport
+ * threads; never blocks.
+ */
 final class InboundRouter implements TransportHandler {
   private final RaftHost host;
 
@@ -74,7 +77,7 @@ final class InboundRouter implements TransportHandler {
   @Override
   public void received(GroupId group, Peer from, Message message) {
     NodeRuntime runtime = runtime(group);
-    // A message speaks for the directory that said hello on its connection, never for another one.
+    // Drop a message whose sender is not the node that completed the handshake on this connection.
     if (runtime != null && message.from().equals(from.id())) {
       runtime.received(message, from.incarnation());
     }
@@ -112,13 +115,16 @@ final class InboundRouter implements TransportHandler {
     buffer.flush();
   }
 
-  /** Memory that runs out in a codec ends the node, and not the transport's thread. */
+  /**
+   * Passes requests to a node. If its codec runs out of memory, the node halts but the transport
+   * thread survives.
+   */
   private static void take(
       RaftNode<?, ?> node, List<ClientRequest> batch, ReplySink replies, ReplyBuffer buffer) {
     try {
       node.requests(batch, replies.greetings(), buffer);
     } catch (Throwable e) {
-      node.runtime().threw("the codec of commands", e);
+      node.runtime().threw("the command codec", e);
     }
   }
 

@@ -8,11 +8,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Checks the list that a group is founded with: voters only, each at an address of its own. */
+/**
+ * Validates the member list for a bootstrap: all members must be voters with distinct addresses.
+ */
 final class InitialMembersValidator {
   private InitialMembersValidator() {}
 
-  /** Everything that is wrong with it for that node; empty if nothing is. */
+  /** Returns every problem that prevents {@code self} from bootstrapping with this list. */
   static List<String> problems(Membership list, NodeId self) {
     List<String> problems = addressProblems(list);
     for (Member member : list.members()) {
@@ -22,28 +24,28 @@ final class InitialMembersValidator {
                 + member.id()
                 + "' is a "
                 + member.role()
-                + ": a group is founded by voters only; add others when it runs");
+                + ", but initial members must be voters. Add it after bootstrap");
       }
       if (member.incarnation() != null) {
         problems.add(
             "member '"
                 + member.id()
-                + "' has an incarnation: the founding names it, leave it out of the list");
+                + "' has an incarnation, but bootstrap assigns incarnations. Leave it unset");
       }
     }
 
     if (list.member(self) == null) {
       problems.add(
-          "the list "
+          "the member list "
               + list.members().stream().map(Member::id).toList()
               + " does not name this node, '"
               + self
-              + "': give every initial member the same list, itself included");
+              + "'. Give every initial member the same list, including itself");
     }
     return List.copyOf(problems);
   }
 
-  /** Of any list that an embedder gives. */
+  /** Reports malformed and duplicate addresses. Also used for the address hints of a resume. */
   static List<String> addressProblems(Membership list) {
     List<String> problems = new ArrayList<>();
     Map<String, NodeId> addresses = new LinkedHashMap<>();
@@ -59,9 +61,9 @@ final class InitialMembersValidator {
                 + other
                 + "' and '"
                 + member.id()
-                + "' have one address, '"
+                + "' have the same address, '"
                 + member.address()
-                + "': give each node its own");
+                + "'. Give each node its own");
       }
     }
     return problems;

@@ -13,8 +13,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns a node's events into calls of the embedder's listener: one at a time, in order, on the
- * callback executor, whatever that executor does.
+ * Delivers a node's events to the application's {@link RaftListener} on the callback executor.
+ * Calls are made one at a time and in order, even if the executor is multi-threaded.
  */
 final class ListenerAdapter implements NodeEventListener {
   private final RaftListener listener;
@@ -23,7 +23,7 @@ final class ListenerAdapter implements NodeEventListener {
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
   private boolean running;
 
-  // Raft stage only.
+  // The following fields are owned by the Raft stage.
   private boolean leads;
   private long ledTerm;
   private boolean serving;
@@ -114,7 +114,7 @@ final class ListenerAdapter implements NodeEventListener {
           return;
         }
       }
-      foreign.call("a RaftListener", call); // whatever becomes of it, the next events follow
+      foreign.call("a RaftListener", call); // an exception does not stop later events
     }
   }
 }

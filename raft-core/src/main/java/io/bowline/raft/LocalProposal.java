@@ -9,7 +9,7 @@ import io.bowline.raft.runtime.request.Proposal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A proposal made in this process: ends in a future. */
+/** A proposal from a caller in this process. Its outcome completes a future. */
 final class LocalProposal<R> extends Proposal {
   private final RaftNode<?, R> node;
   private final CompletableFuture<Outcome<R>> outcome = new CompletableFuture<>();
@@ -29,7 +29,7 @@ final class LocalProposal<R> extends Proposal {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // CommittedBatch.reply takes nothing but an R
+  @SuppressWarnings("unchecked") // CommittedBatch.reply accepts only an R
   protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
     node.runtime().traces().ended(this, null);
     if (reply != null) {
@@ -37,15 +37,18 @@ final class LocalProposal<R> extends Proposal {
       return;
     }
     if (encoded == null) {
-      throw new AssertionError("neither reply nor bytes");
+      throw new AssertionError("a committed proposal has neither a reply nor an encoded reply");
     }
     R decoded;
     try {
       decoded = node.adapter().decodeReply(encoded);
-    } catch (Throwable e) { // the command has had its effect; its reply is lost
+    } catch (Throwable e) { // the command was applied; only its reply is lost
       outcome.complete(
           new Outcome.Unknown<>(
-              "it was applied at index " + index + ", but its reply does not decode: " + e));
+              "the command was applied at index "
+                  + index
+                  + ", but its reply cannot be decoded: "
+                  + e));
       return;
     }
     outcome.complete(new Outcome.Committed<>(node.founding(), index, decoded));

@@ -6,7 +6,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.request.Query;
 import java.util.concurrent.CompletableFuture;
 
-/** A read asked in this process: ends in a future. */
+/** A read from a caller in this process. Its outcome completes a future. */
 final class LocalQuery<C, R> extends Query {
   private final RaftNode<C, R> node;
   private final C query;

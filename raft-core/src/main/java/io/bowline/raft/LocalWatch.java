@@ -6,7 +6,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.request.AppliedIndexWatch;
 import java.util.concurrent.CompletableFuture;
 
-/** A watch of this process: ends in a future. */
+/** A pending {@link RaftNode#watch} call. Its outcome completes a future. */
 final class LocalWatch extends AppliedIndexWatch {
   private final RaftNode<?, ?> node;
   private final long watched;

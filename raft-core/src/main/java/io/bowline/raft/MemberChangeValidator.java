@@ -8,16 +8,19 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Checks an operator's wish for what is wrong with it whatever the membership is. */
+/**
+ * Validates the arguments of a membership change. Checks that depend on the current membership are
+ * left to the leader.
+ */
 final class MemberChangeValidator {
-  /** Each member could be named in four ways. */
+  /** Allows four changes for each member. */
   private static final int MOST_CHANGES = 4 * Membership.MAX_MEMBERS;
 
   private MemberChangeValidator() {}
 
-  /** Throws a ConfigException that names every problem. */
+  /** Throws a {@code ConfigException} that lists every problem, if there are any. */
   static void require(List<MemberChange> changes, Duration within, long withinBytes) {
-    Problems problems = new Problems("the change of members");
+    Problems problems = new Problems("the membership change");
     problems.within("changes", changes.size(), 1, MOST_CHANGES);
     problems.within("within", within, Duration.ofNanos(1), Duration.ofDays(365));
     problems.within("withinBytes", withinBytes, 1, Long.MAX_VALUE);
@@ -31,19 +34,18 @@ final class MemberChangeValidator {
     } else if (change instanceof MemberChange.AddLearner add) {
       place(add.id(), add.address(), problems);
     } else if (change instanceof MemberChange.Replace replace) {
-      problems.given("old", replace.old(), "name the member that goes");
+      problems.given("old", replace.old(), "name the member to replace");
       place(replace.id(), replace.address(), problems);
     } else if (change instanceof MemberChange.Move move) {
       place(move.id(), move.address(), problems);
     } else if (change instanceof MemberChange.Settings to) {
-      problems.given("settings", to.settings(), "give them");
+      problems.given("settings", to.settings(), "pass the new group settings");
     }
   }
 
   private static void place(@Nullable NodeId id, @Nullable String address, Problems problems) {
     problems.given("id", id, "name the node");
-    String problem =
-        address == null ? "is missing: write host:port" : AddressParser.problem(address);
+    String problem = address == null ? "is missing. Use host:port" : AddressParser.problem(address);
     problems.unless(problem == null, "address '%s' of '%s' %s", address, id, problem);
   }
 }

@@ -6,18 +6,20 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * One member as its leader sees it.
+ * The leader's view of one member.
  *
- * @param member as the membership in force names it: role, incarnation, address, attributes
- * @param alive whether it has answered within an election timeout
- * @param lastHeard how long ago; empty if it has never answered this leader
- * @param matchIndex up to there its log is the leader's, and durable
- * @param applied the last index whose effect is in its state machine, as it has last said
- * @param lagEntries how many of the leader's entries it lacks
- * @param lagBytes what those take in the leader's log, roughly; without a snapshot that it needs
- * @param replication how entries go to it
- * @param transfer the snapshot that is on its way to it
- * @param trouble in words: it is damaged, has no room, refuses or is refused
+ * @param member the member's entry in the current membership: role, incarnation, address and
+ *     attributes
+ * @param alive whether the member has responded within the last election timeout
+ * @param lastHeard the time since its last response; empty if it has never responded to this leader
+ * @param matchIndex the highest index up to which its log is durable and matches the leader's
+ * @param applied the last applied index that it reported
+ * @param lagEntries how many of the leader's entries it is missing
+ * @param lagBytes the approximate size of those entries, excluding any snapshot that it needs
+ * @param replication the leader's replication mode for it
+ * @param transfer the snapshot that is being sent to it, if any
+ * @param trouble a description of its problem, if any, such as corrupt snapshots, a full disk or a
+ *     failed handshake
  */
 public record MemberStatus(
     Member member,
@@ -31,15 +33,20 @@ public record MemberStatus(
     Optional<SnapshotWork> transfer,
     Optional<String> trouble) {
 
-  /** How entries go to a member. */
+  /** The mode in which the leader replicates to a member. */
   public enum Replication {
-    /** It is the leader. */
+    /** The member is the leader itself. */
     LEADER,
-    /** The leader looks for the place where their logs agree, or cannot reach it. */
+    /**
+     * The leader is searching for the last index at which the logs match, or cannot reach the
+     * member.
+     */
     PROBE,
-    /** As they come. */
+    /** The leader sends entries as soon as it appends them. */
     REPLICATE,
-    /** What it needs is no longer in the log: it gets a snapshot first. */
+    /**
+     * The entries that the member needs have been compacted, so the leader sends a snapshot first.
+     */
     SNAPSHOT
   }
 }

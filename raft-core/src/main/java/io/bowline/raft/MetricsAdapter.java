@@ -6,7 +6,7 @@ import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import org.jspecify.annotations.Nullable;
 
-/** The runtime's figures, handed to the embedder's sink. */
+/** Forwards the runtime's metrics to the application's {@link RaftMetrics.Sink}. */
 record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics.Sink {
   @Override
   public void set(String name, long value) {
@@ -38,12 +38,12 @@ record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics.Sink {
     sink.close();
   }
 
-  /** Of one node; none without a sink, or if that throws. */
+  /** Creates the metrics of one node. They are disabled if {@code sink} is null or throws. */
   static NodeMetrics of(
       @Nullable RaftMetrics sink, GroupId group, NodeId node, UserCodeGuard foreign) {
     NodeMetrics.Sink[] made = new NodeMetrics.Sink[1];
     if (sink != null) {
-      foreign.call("the metrics", () -> made[0] = new MetricsAdapter(sink.node(group, node)));
+      foreign.call("the metrics sink", () -> made[0] = new MetricsAdapter(sink.node(group, node)));
     }
     return new NodeMetrics(made[0], foreign);
   }

@@ -13,25 +13,27 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A picture of a node at one instant.
+ * An immutable view of a node's state at one instant.
  *
- * @param self its id
- * @param role the part it plays
+ * @param self the node's ID
+ * @param role its Raft role
  * @param term its current term
  * @param leader the leader, or {@code null} if none is known
- * @param lastIndex the last entry of its log
- * @param durableIndex the last one that is durable here
- * @param commitIndex the last one known to be committed
- * @param lastApplied the last one whose effect is in the state machine
- * @param membershipIndex of the entry of the membership in force; 0 for the founding's
- * @param membership in force, committed or not
- * @param members as a leader sees them; empty on all other nodes
- * @param removedAt the index that removed this node's directory, once it has heard of it
- * @param founding how far the founding of the group is here, and for whom it waits
- * @param snapshots the newest one, and what is under way
- * @param service health, sessions, and what is refused
- * @param incarnation of its directory: it counts only if the membership names that one
- * @param haltedBecause why it stopped for good, or {@code null} while it runs
+ * @param lastIndex the index of the last entry in its log
+ * @param durableIndex the highest index that is durable on this node
+ * @param commitIndex the highest index known to be committed
+ * @param lastApplied the highest index applied to the state machine
+ * @param membershipIndex the log index of the current membership; 0 for the initial one
+ * @param membership the current membership, which may not be committed yet
+ * @param members the status of each member if this node is the leader; otherwise empty
+ * @param removedAt the index at which this replica was removed from the group, once it has learned
+ *     of the removal
+ * @param founding bootstrap progress, including the members that this node is waiting for
+ * @param snapshots the newest snapshot and the snapshot operations in progress
+ * @param service health, session count and refusal counts
+ * @param incarnation the ID of this node's storage; the node counts toward a quorum only if the
+ *     membership lists this incarnation
+ * @param haltedBecause why the node stopped permanently, or {@code null} while it is running
  */
 public record NodeStatus(
     NodeId self,
@@ -52,10 +54,11 @@ public record NodeStatus(
     Incarnation incarnation,
     @Nullable String haltedBecause) {
   /**
-   * How many more voters may fail before the group stops serving, as its leader sees it; in a joint
-   * configuration by the majority that has fewer to spare.
+   * Returns how many more voters can fail before the group loses its quorum. During joint
+   * consensus, this is the smaller of the margins of the two configurations.
    *
-   * @return below 0 if no majority has answered lately; empty on a node that does not lead
+   * @return the margin, negative if no majority has responded recently; empty unless this node is
+   *     the leader
    */
   public OptionalInt mayFail() {
     return members.isEmpty()
@@ -71,9 +74,9 @@ public record NodeStatus(
   }
 
   /**
-   * How many committed entries the state machine has not seen yet.
+   * Returns the number of committed entries that have not been applied yet.
    *
-   * @return 0 or more; empty once the node has ended
+   * @return 0 or more; empty once the node has stopped
    */
   public OptionalLong applyLag() {
     return haltedBecause == null

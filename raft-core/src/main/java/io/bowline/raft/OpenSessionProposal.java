@@ -9,7 +9,7 @@ import io.bowline.raft.runtime.request.Proposal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Opens a session: its entry's index is the session's id. */
+/** A local proposal that opens a session. The index of its entry becomes the session ID. */
 final class OpenSessionProposal<C, R> extends Proposal {
   private final RaftNode<C, R> node;
   private final SessionKey key;

@@ -17,15 +17,17 @@ import java.util.function.Function;
 import java.util.function.IntConsumer;
 
 /**
- * Opens many groups side by side, no faster than they find their leaders: where all began at once,
- * their heartbeats would come late behind one another, and they would elect again and again.
+ * Opens many groups concurrently, but no faster than they find leaders. Opening all of them at once
+ * would overload the host, delay heartbeats and cause repeated elections.
+ *
+ * <p>Thread-safe.
  */
 final class PacedGroupOpener {
   private static final long LOOK_NANOS = 20_000_000L;
 
   private static final int AT_ONCE = 8;
 
-  /** So many may be without a leader. */
+  /** Opening pauses while this many recently opened groups have no leader. */
   private static final int MOST_ELECTING = 32;
 
   private final RaftHost host;
@@ -39,7 +41,7 @@ final class PacedGroupOpener {
   private final StartupElectionTracker unsettled;
   private int begun;
 
-  /** {@code opening} ends with the problem, which is empty if there is none. */
+  /** {@code opening} opens one group. Its result is an error message, or empty on success. */
   PacedGroupOpener(
       RaftHost host,
       Collection<GroupId> groups,
@@ -90,7 +92,7 @@ final class PacedGroupOpener {
     return 2 * voters.stream().filter(one -> answers(one.id(), node)).count() > voters.size();
   }
 
-  /** Whether that host does, with or without the group. */
+  /** Returns whether the host is responding, even if it has not opened the group yet. */
   private boolean answers(NodeId other, RaftNode<?, ?> asker) {
     try {
       return other.equals(host.node()) || host.transport().isAnsweredBy(other);
@@ -108,7 +110,10 @@ final class PacedGroupOpener {
     }
   }
 
-  /** The host closes, and its timers end. */
+  /**
+   * Fails the groups that are still queued. Called when the host closes, because its timers then
+   * stop.
+   */
   synchronized void stop() {
     waiting.forEach(
         group -> Objects.requireNonNull(problems.get(group)).complete("the host was closed"));

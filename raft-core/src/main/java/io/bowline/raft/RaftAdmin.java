@@ -28,12 +28,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of a group's members (Raft paper §6) and transfers, by its leader; status, events,
- * snapshots and backups, by any member. One wish runs at a time; it goes on until it is done,
- * refused, or out of time. A wish whose outcome is {@link MembershipOutcome.Unknown} is asked
- * again, of whoever leads, with {@link #at}: it goes on where it was, and nothing is done twice.
- * Immutable and safe from any thread; no method blocks but {@link #usableBytes}. Each future
- * completes once, never exceptionally, on the callback executor.
+ * Administrative operations on a group. Membership changes (Raft paper §6) and leadership transfers
+ * must be called on the leader. Status, events, snapshots and backups work on any member.
+ *
+ * <p>The leader runs one membership change at a time, until it completes, is refused or times out.
+ * If the outcome is {@link MembershipOutcome.Unknown}, repeat the change on the current leader with
+ * the same {@link #at} index. It then resumes where it stopped and repeats no step.
+ *
+ * <p>Immutable and thread-safe. Only {@link #usableBytes} blocks. Futures complete on the callback
+ * executor, never exceptionally.
  */
 public final class RaftAdmin {
 
@@ -66,23 +69,24 @@ public final class RaftAdmin {
   }
 
   /**
-   * Compare-and-set: a wish runs only if nothing but its own steps has changed the membership since
-   * that index. Otherwise it is {@link Done} if it is true already, and else a {@link
-   * MembershipOutcome.Conflict}. Without this the index is that of the membership in force when the
-   * leader takes the call.
+   * Makes membership changes conditional, like a compare-and-set. A change runs only if no other
+   * change has modified the membership since the given index. Otherwise its outcome is {@link Done}
+   * if the membership already is as requested, and {@link MembershipOutcome.Conflict} if not. The
+   * default is the index of the current membership when the leader receives the call.
    *
-   * @param index from {@link #members}, or from an outcome
-   * @return another one over the same node
+   * @param index a membership index, from {@link #members} or from an outcome
+   * @return a copy of this object with the setting changed
    */
   public RaftAdmin at(long index) {
     return new RaftAdmin(node, OptionalLong.of(index), force, timeout, bytes, progress);
   }
 
   /**
-   * The same with another time for each wish; it is looked at with each heartbeat.
+   * Sets the timeout for membership changes, backups and {@link #groups} calls. The leader checks
+   * the timeout of a change once per heartbeat interval.
    *
-   * @param longest above 0, at most a year; by default a minute
-   * @return another one over the same node
+   * @param longest positive and at most one year; by default one minute
+   * @return a copy of this object with the setting changed
    */
   public RaftAdmin within(Duration longest) {
     return new RaftAdmin(
@@ -90,30 +94,31 @@ public final class RaftAdmin {
   }
 
   /**
-   * The same with another bound on what a learner is sent before it has caught up.
+   * Limits how much data a membership change may send to a learner that is catching up.
    *
-   * @param most bytes of entries and snapshots, above 0; by default 64 GiB
-   * @return another one over the same node
+   * @param most bytes of entries and snapshots; positive; by default 64 GiB
+   * @return a copy of this object with the setting changed
    */
   public RaftAdmin withinBytes(long most) {
     return new RaftAdmin(node, readIndex, force, timeout, most, progress);
   }
 
   /**
-   * The same, without the refusals {@link Reason#NOT_CAUGHT_UP} and {@link Reason#NO_QUORUM}: the
-   * group may serve nobody afterwards.
+   * Skips the checks that refuse a change with {@link Reason#NOT_CAUGHT_UP} or {@link
+   * Reason#NO_QUORUM}. A forced change can leave the group unavailable.
    *
-   * @return another one over the same node
+   * @return a copy of this object with the setting changed
    */
   public RaftAdmin forced() {
     return new RaftAdmin(node, readIndex, true, timeout, bytes, progress);
   }
 
   /**
-   * The same, and somebody hears how far each learner is for which a wish waits.
+   * Sets a listener for the progress of the learners that a membership change is waiting for.
    *
-   * @param hears with each heartbeat, on the callback executor; what it throws is logged
-   * @return another one over the same node
+   * @param hears called once per heartbeat interval, on the callback executor; its exceptions are
+   *     logged
+   * @return a copy of this object with the setting changed
    */
   public RaftAdmin onProgress(Consumer<CatchUp> hears) {
     return new RaftAdmin(
@@ -121,57 +126,58 @@ public final class RaftAdmin {
   }
 
   /**
-   * For other groups than this node's.
+   * Returns the operations that create and destroy other groups.
    *
-   * @return makes and destroys them, by this node's host
+   * @return an object that sends its requests from this node's host
    */
   public GroupAdmin groups() {
     return new GroupAdmin(node.host, timeout);
   }
 
   /**
-   * As {@link RaftNode#status}.
+   * Same as {@link RaftNode#status}.
    *
-   * @return a picture of this node; a leader's has its members
+   * @return this node's status; on the leader it includes every member
    */
   public CompletableFuture<NodeStatus> status() {
     return node.status();
   }
 
   /**
-   * As {@link RaftNode#snapshot}.
+   * Same as {@link RaftNode#snapshot}.
    *
-   * @return what became of it
+   * @return the outcome of the snapshot
    */
   public CompletableFuture<SnapshotOutcome> snapshot() {
     return node.snapshot();
   }
 
   /**
-   * Follows what happens to this node from now on. Of a follower that is slow the newest 1,024
-   * events wait.
+   * Subscribes to this node's future events. If the subscriber falls behind, only the newest 1,024
+   * events are kept for it.
    *
-   * @param hears one at a time and in order, on the callback executor; what it throws is logged
-   * @return ends it; events that wait are still told
+   * @param hears receives events one at a time and in order, on the callback executor; its
+   *     exceptions are logged
+   * @return an action that unsubscribes; events that are already queued are still delivered
    */
   public Runnable events(Consumer<RaftEvent> hears) {
     return runtime.observer().events().follow(Objects.requireNonNull(hears, "hears"));
   }
 
   /**
-   * Asks the file system, on the caller's thread.
+   * Returns the free space on this node's disk. Queries the file system on the calling thread.
    *
-   * @return how many bytes more this node's disk takes; {@link Long#MAX_VALUE} if nobody knows
+   * @return the free bytes, or {@link Long#MAX_VALUE} if unknown
    */
   public long usableBytes() {
     return runtime.observer().usableBytes();
   }
 
   /**
-   * The newest membership that this node knows to be committed. Any node answers, and may be
-   * behind.
+   * Returns the newest membership that this node knows to be committed. Works on any node, so the
+   * result may be stale.
    *
-   * @return with the index for {@link #at}
+   * @return the membership and its index, which can be passed to {@link #at}
    */
   public CompletableFuture<Done> members() {
     StackSpaceProbe.require();
@@ -183,103 +189,105 @@ public final class RaftAdmin {
   }
 
   /**
-   * Adds a voter: a node that {@linkplain GroupBuilder#join joins} becomes a learner, catches up,
-   * and counts from then on (thesis §4.2.1). One that fails leaves a learner, which {@link
-   * #removeLearner} removes.
+   * Adds a voter. The node must have been opened with {@link GroupBuilder#join}. It first becomes a
+   * learner and is promoted once it has caught up (thesis §4.2.1). A failed change can leave the
+   * learner in the group; remove it with {@link #removeLearner}.
    *
-   * @param id of the node
-   * @param address where its transport listens, {@code host:port}
-   * @return what became of it
+   * @param id the new node
+   * @param address the {@code host:port} on which its transport listens
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> add(NodeId id, String address) {
     return change(List.of(new MemberChange.AddVoter(id, address)));
   }
 
   /**
-   * Adds a learner: it has all that the group has, and never counts.
+   * Adds a learner, which replicates the log but neither votes nor counts toward a quorum.
    *
-   * @param id of a node that {@linkplain GroupBuilder#join joins}
-   * @param address where its transport listens, {@code host:port}
-   * @return what became of it
+   * @param id a node that was opened with {@link GroupBuilder#join}
+   * @param address the {@code host:port} on which its transport listens
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> addLearner(NodeId id, String address) {
     return change(List.of(new MemberChange.AddLearner(id, address)));
   }
 
   /**
-   * Makes a voter of a learner, once it has caught up.
+   * Promotes a learner to voter once it has caught up.
    *
-   * @param id of the learner
-   * @return what became of it
+   * @param id the learner
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> promote(NodeId id) {
     return change(List.of(new MemberChange.Promote(id)));
   }
 
   /**
-   * Makes a learner of a voter. A leader that is demoted does it, and hands over.
+   * Demotes a voter to learner. A leader that demotes itself completes the change and then
+   * transfers leadership.
    *
-   * @param id of the voter
-   * @return what became of it
+   * @param id the voter
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> demote(NodeId id) {
     return change(List.of(new MemberChange.Demote(id)));
   }
 
   /**
-   * Removes a voter; its directory never is a member again (identity 17). A leader that is removed
-   * does it, and hands over.
+   * Removes a voter. The removed incarnation can never become a member again (identity 17). A
+   * leader that removes itself completes the change and then transfers leadership.
    *
-   * @param id of the voter
-   * @return what became of it
+   * @param id the voter
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> remove(NodeId id) {
     return change(List.of(new MemberChange.Remove(id)));
   }
 
   /**
-   * Removes a learner, and needs nothing from it. Of an id that stands twice the voter stays.
+   * Removes a learner, which does not have to be reachable. If a voter has the same node ID, as
+   * during a {@link #replace}, the voter stays.
    *
-   * @param id of the learner
-   * @return what became of it
+   * @param id the learner
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> removeLearner(NodeId id) {
     return change(List.of(new MemberChange.RemoveLearner(id)));
   }
 
   /**
-   * Puts a new directory in a member's place, in one step: at no time may fewer nodes fail than
-   * before. With {@code id} equal to {@code old} it brings back a node whose directory was lost;
-   * the old directory must not run then.
+   * Replaces a member with a new replica in one step, so that fault tolerance never drops. To bring
+   * back a node that lost its disk, pass the same value for {@code old} and {@code id}; the old
+   * replica must not be running in that case.
    *
-   * @param old goes when the new one has caught up
-   * @param id of a node that {@linkplain GroupBuilder#join joins}
-   * @param address where its transport listens, {@code host:port}
-   * @return what became of it
+   * @param old the member to remove once the new replica has caught up
+   * @param id a node that was opened with {@link GroupBuilder#join}
+   * @param address the {@code host:port} on which its transport listens
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> replace(NodeId old, NodeId id, String address) {
     return change(List.of(new MemberChange.Replace(old, id, address)));
   }
 
   /**
-   * Says where a member is found from now on.
+   * Changes a member's address.
    *
-   * @param id of the member
-   * @param address where its transport listens, {@code host:port}
-   * @return what became of it
+   * @param id the member
+   * @param address the {@code host:port} on which its transport now listens
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> move(NodeId id, String address) {
     return change(List.of(new MemberChange.Move(id, address)));
   }
 
   /**
-   * Describes a member to the others; see {@link io.bowline.raft.model.Member}.
+   * Sets a member's leadership priority and attributes. See {@link io.bowline.raft.model.Member}.
    *
-   * @param id of the member
-   * @param priority a leader yields to a voter with a higher one that has been well for ten
-   *     election timeouts
-   * @param attributes in place of those that it has
-   * @return what became of it
+   * @param id the member
+   * @param priority the new priority; a leader transfers leadership to a higher-priority voter that
+   *     has been healthy for ten election timeouts
+   * @param attributes replaces all of the member's attributes
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> describe(
       NodeId id, int priority, List<String> attributes) {
@@ -287,42 +295,44 @@ public final class RaftAdmin {
   }
 
   /**
-   * Changes the bounds of sessions and leases. Where a bound falls, the sessions that are over it
-   * end at the index of the change: the least recently used ones, or those with the most bytes.
+   * Changes the group's session and lease limits. If a limit is lowered, excess sessions expire at
+   * the index of the change: the least recently used ones, or those that hold the most reply bytes.
    *
-   * @param settings in place of those in force; the levels in them are not looked at
-   * @return what became of it
+   * @param settings replaces the current settings; its feature and application levels are ignored
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> set(GroupSettings settings) {
     return change(List.of(new MemberChange.Settings(settings)));
   }
 
   /**
-   * Lets the library write what a newer format allows. All members and learners must run, and know
-   * it. There is no way back.
+   * Raises the feature level, which allows the library to use newer formats. All voters and
+   * learners must be running and must support the level. The change cannot be undone.
    *
-   * @param level not below the one in force
-   * @return what became of it
+   * @param level at least the current level
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> raiseFeatureLevel(int level) {
     return change(List.of(new MemberChange.RaiseFeatureLevel(level)));
   }
 
   /**
-   * The same for the level of the application's own commands.
+   * Raises the application level, which enables newer commands and behavior in the state machine.
+   * All voters and learners must be running and must support the level. The change cannot be
+   * undone.
    *
-   * @param level not below the one in force
-   * @return what became of it
+   * @param level at least the current level
+   * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> raiseApplicationLevel(int level) {
     return change(List.of(new MemberChange.RaiseApplicationLevel(level)));
   }
 
   /**
-   * Several wishes as one change of the configuration: all of them come into force, or none.
+   * Applies several changes as one configuration change: either all take effect or none does.
    *
-   * @param changes in their order; at least one
-   * @return what became of it
+   * @param changes at least one change, applied in order
+   * @return the outcome of the combined change
    */
   public CompletableFuture<MembershipOutcome> change(List<MemberChange> changes) {
     StackSpaceProbe.require();
@@ -344,21 +354,23 @@ public final class RaftAdmin {
   }
 
   /**
-   * Makes that voter the leader (thesis §3.10). It is brought to the end of the log and told to
-   * campaign; proposals wait meanwhile. It ends within an election timeout, whatever {@link
-   * #within} says: done, or given up, and then this node serves on.
+   * Transfers leadership to a voter (thesis §3.10). The leader brings the target's log up to date
+   * and then asks it to start an election. Proposals wait in the meantime. The transfer succeeds or
+   * is abandoned within one election timeout, regardless of {@link #within}. If it is abandoned,
+   * this node continues as leader.
    *
-   * @param to a voter
-   * @return what became of it
+   * @param to the target voter
+   * @return the outcome of the transfer
    */
   public CompletableFuture<TransferOutcome> transfer(NodeId to) {
     return transferTo(Objects.requireNonNull(to, "to"));
   }
 
   /**
-   * The same to the voter that is ready first; of several, to that of the highest priority.
+   * Like {@link #transfer(NodeId)}, but picks the first voter that is up to date. If several are,
+   * it picks the one with the highest priority.
    *
-   * @return what became of it
+   * @return the outcome of the transfer
    */
   public CompletableFuture<TransferOutcome> transfer() {
     return transferTo(null);
@@ -372,12 +384,13 @@ public final class RaftAdmin {
   }
 
   /**
-   * Takes a snapshot on this node, whichever its role, and writes it to a sink while the group
-   * serves (docs/operations/recover.md). It holds what this node has applied; on the leader, all
-   * that it has acknowledged before this call. Both must be done in the time of {@link #within}.
+   * Takes a snapshot on this node and writes it to a stream while the group keeps serving
+   * (docs/operations/recover.md). The backup contains everything that this node has applied. On the
+   * leader, that includes every write acknowledged before this call. The whole operation must
+   * finish within the timeout set by {@link #within}.
    *
-   * @param sink is written and flushed on a thread of the host, and may block; it is not closed
-   * @return what became of it
+   * @param sink written and flushed on a host thread; it may block, and it is not closed
+   * @return the outcome of the backup
    */
   public CompletableFuture<BackupOutcome> backup(OutputStream sink) {
     StackSpaceProbe.require();
@@ -388,8 +401,9 @@ public final class RaftAdmin {
   }
 
   /**
-   * Ends the wish that waits at this leader, whoever has asked it, with {@link Reason#CANCELLED}.
-   * One whose joint configuration or last entry is in the log cannot be ended, and goes on.
+   * Cancels the membership change that is pending on this leader, regardless of who requested it.
+   * The change ends with {@link Reason#CANCELLED}. Once its joint configuration or final entry is
+   * in the log, a change can no longer be cancelled and runs to completion.
    */
   public void cancel() {
     StackSpaceProbe.require();

@@ -5,26 +5,33 @@ import io.bowline.raft.model.Problems;
 import java.time.Duration;
 
 /**
- * A node's own settings: none of them changes what apply does, and members may differ.
+ * The timeouts and limits of one node. None of them affects the replicated state, so members may
+ * use different values.
  *
- * @param heartbeatInterval between heartbeats of a leader (thesis §3.4); 1 ms to 1 min
- * @param electionTimeout t: a follower that hears no leader campaigns after [t, 2t), or up to 16t
- *     in a group that may rest and has elected several times in a row (protocol 40); at least 3
- *     heartbeats
- * @param proposalTimeout the one deadline of a call; 1 ms to 1 h
- * @param maxCommandBytes a larger command is refused when proposed; 1 to 64 MiB less 64 bytes,
- *     which a session needs of the entry
- * @param maxUncommittedBytes calls taken and not yet applied here or answered, so also what waits
- *     for the own disk and the own state machine; more is refused as overloaded
- * @param maxPendingProposals proposals taken and not yet applied here and told
- * @param maxWaitingReads reads taken and not yet answered
- * @param maxMailboxItems calls that wait for the raft stage
- * @param maxBatchBytes entries in one message; 4 KiB to 64 MiB
- * @param maxInflightBytes entries sent to one peer and not answered; at least one batch
- * @param maxInflightMessages messages with entries sent to one peer and not answered
- * @param tailCacheBytes the newest entries kept in memory for peers and apply
- * @param preVote ask before campaigning (thesis §9.6)
- * @param checkQuorum a leader that hears no quorum for t steps down (thesis §6.2)
+ * @param heartbeatInterval the time between a leader's heartbeats (thesis §3.4); 1 ms to 1 min
+ * @param electionTimeout the base election timeout t; 3 heartbeat intervals to 1 h. A follower
+ *     without leader contact starts an election after a random time in [t, 2t). In a group that can
+ *     quiesce, repeated elections back off up to 16t (protocol 40)
+ * @param proposalTimeout the total time allowed for a proposal or read; 1 ms to 1 h
+ * @param maxCommandBytes the largest encoded command; 1 byte to 64 MiB minus the 64 bytes reserved
+ *     for a session header
+ * @param maxUncommittedBytes the total size of accepted requests that are not yet applied or
+ *     answered, including those waiting for the local disk or state machine. Further requests are
+ *     refused as overloaded. 1 KiB to 16 GiB, and at least {@code maxCommandBytes}
+ * @param maxPendingProposals the number of accepted proposals whose outcome has not been delivered;
+ *     1 to 16,777,216
+ * @param maxWaitingReads the number of accepted reads that have not been answered; 1 to 16,777,216
+ * @param maxMailboxItems the number of requests queued for the Raft stage; 1 to 16,777,216
+ * @param maxBatchBytes the size of the entries in one message; 4 KiB to 64 MiB
+ * @param maxInflightBytes the size of the unacknowledged entries sent to one peer; {@code
+ *     maxBatchBytes} to 16 GiB
+ * @param maxInflightMessages the number of unacknowledged append messages sent to one peer; 1 to
+ *     65,536
+ * @param tailCacheBytes the memory for caching the newest entries for replication and apply; 0 to
+ *     16 GiB
+ * @param preVote whether a node checks that it could win before it starts an election (thesis §9.6)
+ * @param checkQuorum whether a leader steps down after an election timeout without responses from a
+ *     quorum (thesis §6.2)
  */
 public record RaftConfig(
     Duration heartbeatInterval,
@@ -45,11 +52,11 @@ public record RaftConfig(
   private static final Duration HOUR = Duration.ofHours(1);
   private static final int DEFAULT_MAX_PENDING_PROPOSALS = 1 << 16;
 
-  /** What a frame may need beside a command of a session. */
+  /** The space that an entry reserves for the session header. */
   private static final int SESSION_BYTES = 64;
 
   /**
-   * Checks all of it.
+   * Validates all settings.
    *
    * @param heartbeatInterval see the record
    * @param electionTimeout see the record
@@ -65,7 +72,8 @@ public record RaftConfig(
    * @param tailCacheBytes see the record
    * @param preVote see the record
    * @param checkQuorum see the record
-   * @throws io.bowline.raft.model.ConfigException naming every problem at once
+   * @throws io.bowline.raft.model.ConfigException if the settings are invalid; it lists every
+   *     problem
    */
   public RaftConfig {
     Problems problems = new Problems("RaftConfig");
@@ -74,8 +82,9 @@ public record RaftConfig(
     if (problems.within("electionTimeout", electionTimeout, MILLI, HOUR) && beats) {
       problems.unless(
           electionTimeout.compareTo(heartbeatInterval.multipliedBy(3)) >= 0,
-          "electionTimeout=%s is under 3 heartbeats of %s: a lost packet starts an election; use"
-              + " %s",
+          "electionTimeout=%s is less than 3 heartbeat intervals of %s, so one lost"
+              + " packet could"
+              + " start an election. Use at least %s",
           electionTimeout,
           heartbeatInterval,
           heartbeatInterval.multipliedBy(3));
@@ -85,7 +94,8 @@ public record RaftConfig(
     problems.within("maxUncommittedBytes", maxUncommittedBytes, 1 << 10, 1L << 34);
     problems.unless(
         maxUncommittedBytes >= maxCommandBytes,
-        "maxUncommittedBytes=%d is under maxCommandBytes=%d: the largest command would never fit",
+        "maxUncommittedBytes=%d is less than maxCommandBytes=%d, so the largest "
+            + "command would never fit",
         maxUncommittedBytes,
         maxCommandBytes);
     problems.within("maxPendingProposals", maxPendingProposals, 1, 1 << 24);
@@ -95,7 +105,8 @@ public record RaftConfig(
     problems.within("maxInflightBytes", maxInflightBytes, 4 << 10, 1L << 34);
     problems.unless(
         maxInflightBytes >= maxBatchBytes,
-        "maxInflightBytes=%d is under maxBatchBytes=%d: no batch would ever leave",
+        "maxInflightBytes=%d is less than maxBatchBytes=%d, so a full batch could "
+            + "never be sent",
         maxInflightBytes,
         maxBatchBytes);
     problems.within("maxInflightMessages", maxInflightMessages, 1, 1 << 16);
@@ -154,16 +165,17 @@ public record RaftConfig(
   }
 
   /**
-   * The defaults.
+   * Returns the default configuration.
    *
-   * @return heartbeat 100 ms, election timeout 1 s, and what {@link Builder} says
+   * @return a 100 ms heartbeat interval, a 1 s election timeout, and the other defaults listed in
+   *     {@link Builder}
    */
   public static RaftConfig defaults() {
     return builder().build();
   }
 
   /**
-   * Starts from the defaults.
+   * Returns a builder that starts with the default values.
    *
    * @return a new builder
    */
@@ -171,7 +183,7 @@ public record RaftConfig(
     return new Builder();
   }
 
-  /** Sets what differs from the defaults. */
+  /** Builds a {@link RaftConfig}, starting from the defaults. Not thread-safe. */
   public static final class Builder {
     private Duration heartbeatInterval = Duration.ofMillis(100);
     private Duration electionTimeout = Duration.ofSeconds(1);
@@ -191,10 +203,10 @@ public record RaftConfig(
     private Builder() {}
 
     /**
-     * Default 100 ms.
+     * Sets the time between a leader's heartbeats. Default 100 ms.
      *
      * @param value see {@link RaftConfig#heartbeatInterval()}
-     * @return this
+     * @return this builder
      */
     public Builder heartbeatInterval(Duration value) {
       heartbeatInterval = value;
@@ -202,10 +214,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default 1 s.
+     * Sets the base election timeout. Default 1 s.
      *
      * @param value see {@link RaftConfig#electionTimeout()}
-     * @return this
+     * @return this builder
      */
     public Builder electionTimeout(Duration value) {
       electionTimeout = value;
@@ -213,10 +225,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default 10 s.
+     * Sets the time allowed for a proposal or read. Default 10 s.
      *
      * @param value see {@link RaftConfig#proposalTimeout()}
-     * @return this
+     * @return this builder
      */
     public Builder proposalTimeout(Duration value) {
       proposalTimeout = value;
@@ -224,10 +236,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default 4 MiB.
+     * Limits the size of an encoded command. Default 4 MiB.
      *
      * @param value see {@link RaftConfig#maxCommandBytes()}
-     * @return this
+     * @return this builder
      */
     public Builder maxCommandBytes(int value) {
       maxCommandBytes = value;
@@ -235,10 +247,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default 64 MiB.
+     * Limits the total size of unfinished requests. Default 64 MiB.
      *
      * @param value see {@link RaftConfig#maxUncommittedBytes()}
-     * @return this
+     * @return this builder
      */
     public Builder maxUncommittedBytes(long value) {
       maxUncommittedBytes = value;
@@ -246,10 +258,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default 65,536.
+     * Limits the number of unfinished proposals. Default 65,536.
      *
      * @param value see {@link RaftConfig#maxPendingProposals()}
-     * @return this
+     * @return this builder
      */
     public Builder maxPendingProposals(int value) {
       maxPendingProposals = value;
@@ -257,10 +269,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default 65,536.
+     * Limits the number of unanswered reads. Default 65,536.
      *
      * @param value see {@link RaftConfig#maxWaitingReads()}
-     * @return this
+     * @return this builder
      */
     public Builder maxWaitingReads(int value) {
       maxWaitingReads = value;
@@ -268,10 +280,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default 65,536.
+     * Limits the number of requests queued for the Raft stage. Default 65,536.
      *
      * @param value see {@link RaftConfig#maxMailboxItems()}
-     * @return this
+     * @return this builder
      */
     public Builder maxMailboxItems(int value) {
       maxMailboxItems = value;
@@ -279,10 +291,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default 256 KiB.
+     * Limits the size of the entries in one message. Default 256 KiB.
      *
      * @param value see {@link RaftConfig#maxBatchBytes()}
-     * @return this
+     * @return this builder
      */
     public Builder maxBatchBytes(long value) {
       maxBatchBytes = value;
@@ -290,10 +302,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default 16 MiB.
+     * Limits the unacknowledged bytes sent to one peer. Default 16 MiB.
      *
      * @param value see {@link RaftConfig#maxInflightBytes()}
-     * @return this
+     * @return this builder
      */
     public Builder maxInflightBytes(long value) {
       maxInflightBytes = value;
@@ -301,10 +313,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default 64.
+     * Limits the unacknowledged append messages sent to one peer. Default 64.
      *
      * @param value see {@link RaftConfig#maxInflightMessages()}
-     * @return this
+     * @return this builder
      */
     public Builder maxInflightMessages(int value) {
       maxInflightMessages = value;
@@ -312,10 +324,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default 32 MiB.
+     * Sets the size of the cache of recent entries. Default 32 MiB.
      *
      * @param value see {@link RaftConfig#tailCacheBytes()}
-     * @return this
+     * @return this builder
      */
     public Builder tailCacheBytes(long value) {
       tailCacheBytes = value;
@@ -323,10 +335,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default true.
+     * Enables or disables the pre-vote phase of elections. Default true.
      *
      * @param value see {@link RaftConfig#preVote()}
-     * @return this
+     * @return this builder
      */
     public Builder preVote(boolean value) {
       preVote = value;
@@ -334,10 +346,10 @@ public record RaftConfig(
     }
 
     /**
-     * Default true.
+     * Sets whether a leader steps down when it loses its quorum. Default true.
      *
      * @param value see {@link RaftConfig#checkQuorum()}
-     * @return this
+     * @return this builder
      */
     public Builder checkQuorum(boolean value) {
       checkQuorum = value;
@@ -345,10 +357,11 @@ public record RaftConfig(
     }
 
     /**
-     * Checks and builds.
+     * Validates the settings and builds the configuration.
      *
      * @return the configuration
-     * @throws io.bowline.raft.model.ConfigException naming every problem at once
+     * @throws io.bowline.raft.model.ConfigException if the settings are invalid; it lists every
+     *     problem
      */
     public RaftConfig build() {
       return new RaftConfig(

@@ -4,7 +4,10 @@ import io.bowline.raft.core.CoreConfig;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.storage.Identity;
 
-/** An embedder's {@link RaftConfig} in the nanoseconds and bytes of core and runtime. */
+/**
+ * Converts the public {@link RaftConfig} into the internal configurations of the core and the
+ * runtime.
+ */
 final class RaftConfigConverter {
   private static final long IDLE_NANOS = 100_000_000L;
   private static final int MAX_MAILBOX_MESSAGES = 1 << 14;

@@ -1,22 +1,27 @@
 package io.bowline.raft;
 
-/** A host or node that cannot be opened: says what is wrong and the way out. */
+/** Thrown when a host or node cannot be opened. The message gives the cause and the remedy. */
 public final class RaftException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** The causes that a start script can act on; the message says the way out of each. */
+  /** The causes that startup code may want to handle separately. */
   public enum Reason {
-    /** {@code resume} has found nothing. */
+    /** {@code resume} or {@code resumeDirectory} found no stored data. */
     NO_DIRECTORY,
-    /** {@code bootstrap} or {@code join} has found a directory that {@code bootstrap} made. */
+    /**
+     * {@code bootstrap} or {@code join} found a directory that an earlier {@code bootstrap}
+     * created.
+     */
     MADE_BY_BOOTSTRAP,
-    /** {@code bootstrap} has found a directory that {@code join} made, or that was renewed. */
+    /**
+     * {@code bootstrap} found a directory that {@code join} or the {@code renew} command created.
+     */
     MADE_BY_JOIN,
-    /** Any other one. */
+    /** Any other cause; see the exception message. */
     OTHER
   }
 
-  /** Why it was thrown. */
+  /** The category of the failure. */
   private final Reason reason;
 
   RaftException(String message) {
@@ -34,15 +39,15 @@ public final class RaftException extends Exception {
   }
 
   /**
-   * Tells the causes apart.
+   * Returns the category of the failure.
    *
-   * @return why it was thrown
+   * @return the reason; never null
    */
   public Reason reason() {
     return reason;
   }
 
-  /** What a lower layer said, which is a full thought already. */
+  /** Wraps an exception from a lower layer and reuses its message, which needs no added context. */
   static RaftException of(Throwable cause) {
     return new RaftException(String.valueOf(cause.getMessage()), cause);
   }

@@ -29,8 +29,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * One node of a cluster in this process: its id, its transport, its threads. Opens a {@link
- * RaftNode} for each group. Safe from any thread.
+ * The entry point of the library: one cluster node in this process. A host owns the node ID, the
+ * transport and the threads, and runs one {@link RaftNode} for each Raft group.
+ *
+ * <p>Thread-safe.
  */
 public final class RaftHost implements AutoCloseable {
   private final ClusterId cluster;
@@ -65,7 +67,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Describes a host.
+   * Starts configuring a host.
    *
    * @return a new builder
    */
@@ -74,30 +76,31 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Describes a group that this host is to serve.
+   * Starts configuring this host's replica of a group.
    *
-   * @param group its id
-   * @param stateMachine what is replicated
-   * @param <C> a command
-   * @param <R> a reply
-   * @return a builder whose {@code bootstrap} or {@code resume} opens the node
+   * @param group the group ID
+   * @param stateMachine the state machine to replicate
+   * @param <C> the command and query type
+   * @param <R> the reply type
+   * @return a builder whose {@code bootstrap}, {@code join} or {@code resume} method opens the node
    */
   public <C, R> GroupBuilder<C, R> group(GroupId group, StateMachine<C, R> stateMachine) {
     return new GroupBuilder<>(this, group, stateMachine);
   }
 
   /**
-   * Opens a directory for many groups, and makes it if there is none; blocks while its log is read.
-   * A host may have several, one on each disk.
+   * Opens or creates a directory in which many groups share one log, and blocks while that log is
+   * read. A host may have several, for example one per disk.
    *
    * <p>Use this method for the first start only, and {@link #resumeDirectory} afterwards: this one
    * cannot tell an unmounted disk from a new one.
    *
-   * @param path of this host alone
-   * @param options of its log, whose blocks always begin at multiples of 4096
-   * @param factory describes its groups
-   * @return open until this host is closed; none of its groups is yet
-   * @throws RaftException if it is in use, is somebody else's, or is damaged
+   * @param path a directory that only this host uses
+   * @param options the options of the shared log; its blocks are always aligned to 4096 bytes
+   * @param factory configures the directory's groups
+   * @return the directory, open until this host is closed; none of its groups is open yet
+   * @throws RaftException if the directory is in use, belongs to another node or cluster, or is
+   *     corrupt
    */
   public HostDirectory directory(Path path, StorageOptions options, GroupFactory factory)
       throws RaftException {
@@ -134,7 +137,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Where other nodes and clients reach this host.
+   * Returns the address at which other nodes and clients reach this host.
    *
    * @return {@code host:port}
    */
@@ -143,18 +146,18 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * This host's id within its cluster.
+   * Returns this host's node ID.
    *
-   * @return the id
+   * @return the ID, unique within the cluster
    */
   public NodeId node() {
     return node;
   }
 
   /**
-   * The groups that are open here now.
+   * Returns the groups that are currently open on this host.
    *
-   * @return a copy, in the order of their ids
+   * @return a copy, sorted by group ID
    */
   public Map<GroupId, RaftNode<?, ?>> groups() {
     return new TreeMap<>(groups);
@@ -185,8 +188,8 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Closes all groups, then the transport and the threads. Waits at most 10 s, however many groups
-   * there are, and logs which are still open then. Idempotent.
+   * Closes all groups, then the transport and the threads. Waits at most 10 s in total, and logs
+   * the groups that have not closed by then. Idempotent.
    */
   @Override
   public void close() {
@@ -194,12 +197,11 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Closes all groups at the same time, those that lead behind their hand-over, then the transport
-   * and the threads.
+   * Closes all groups concurrently, then the transport and the threads. Leaders first try to
+   * transfer their leadership.
    *
-   * @param patience how long to wait for all of them together
-   * @return true if every group is closed as by {@link RaftNode#close(Duration)}; false if one was
-   *     not in time
+   * @param patience the total time to wait for all groups
+   * @return true if every group closed in time, as defined by {@link RaftNode#close(Duration)}
    */
   public boolean close(Duration patience) {
     commons.stop();
@@ -214,7 +216,7 @@ public final class RaftHost implements AutoCloseable {
     return all;
   }
 
-  /** Collects the parts of a host. */
+  /** Configures and opens a {@link RaftHost}. Not thread-safe. */
   public static final class Builder {
     static {
       EnvironmentInjector.leadsTo((builder, world) -> ((Builder) builder).environment(world));
@@ -236,10 +238,10 @@ public final class RaftHost implements AutoCloseable {
     private Builder() {}
 
     /**
-     * Required.
+     * Sets the cluster ID. Required.
      *
-     * @param id nodes of another cluster are refused
-     * @return this
+     * @param id the same on all nodes; connections from other clusters are refused
+     * @return this builder
      */
     public Builder cluster(ClusterId id) {
       cluster = id;
@@ -247,10 +249,10 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Required.
+     * Sets this host's node ID. Required.
      *
-     * @param id this node's name within the cluster
-     * @return this
+     * @param id unique within the cluster
+     * @return this builder
      */
     public Builder node(NodeId id) {
       node = id;
@@ -258,10 +260,10 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Required; the host starts and closes it.
+     * Sets the transport, which the host starts and closes. Required.
      *
-     * @param carrier not started yet
-     * @return this
+     * @param carrier a transport that has not been started
+     * @return this builder
      */
     public Builder transport(Transport carrier) {
       transport = carrier;
@@ -269,10 +271,10 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Default: none.
+     * Sets the receiver of metrics. By default none are reported.
      *
-     * @param sink where figures go
-     * @return this
+     * @param sink receives the metrics of every group on this host
+     * @return this builder
      */
     public Builder metrics(RaftMetrics sink) {
       metrics = sink;
@@ -280,10 +282,10 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Default: none.
+     * Sets the tracer. By default commands are not traced.
      *
-     * @param traces hears the way of each command that is traced through a node of this host
-     * @return this
+     * @param traces is notified as each traced command passes through a node of this host
+     * @return this builder
      */
     public Builder tracer(Tracer traces) {
       tracer = traces;
@@ -291,19 +293,20 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Where futures complete and listeners are called; default: threads of the host's own. A node's
-     * callbacks are called in order and one at a time. They may call any method of this library
-     * that returns at once, and should not block. One that waits nevertheless, for another outcome
-     * for example, is overtaken after 50 ms to 100 ms: other callbacks of its node are then called
-     * beside it, the newest first, on threads of the host, so that what it waits for comes, or its
-     * deadline. At most 256 callbacks of a host may wait at once; beyond that outcomes are told
-     * late. Other groups and deadlines never wait for a callback; what it throws is logged and
-     * lost.
+     * Sets the executor on which futures complete and listeners run. By default the host uses its
+     * own threads.
      *
-     * @param executor runs tasks in order or beside one another; what it refuses runs on a thread
-     *     of the host, which is logged; {@code execute} itself must not wait, for it is called on a
-     *     stage of the node; {@code Runnable::run} is allowed for callbacks that never block
-     * @return this
+     * <p>A node's callbacks run one at a time and in order. They may call any non-blocking method
+     * of this library, and they should not block. If one does block for 50 to 100 ms, for example
+     * to wait for another outcome, the node runs its other callbacks concurrently on host threads,
+     * newest first, so that the awaited outcome or timeout is still delivered. At most 256
+     * callbacks per host can be blocked at once; beyond that, outcomes are delayed. Other groups
+     * and deadlines never wait for a callback. Exceptions from callbacks are logged and ignored.
+     *
+     * @param executor a sequential or concurrent executor. Its {@code execute} method must not
+     *     block, because the node's own threads call it. A rejected task is logged and run on a
+     *     host thread. {@code Runnable::run} is allowed if callbacks never block
+     * @return this builder
      */
     public Builder callbackExecutor(Executor executor) {
       callbackExecutor = executor;
@@ -311,10 +314,10 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Default: the file system.
+     * Sets the file access layer. By default the host uses the real file system.
      *
-     * @param files decorates or replaces it
-     * @return this
+     * @param files a wrapper or replacement for the file system
+     * @return this builder
      */
     public Builder disk(Disk files) {
       disk = files;
@@ -322,11 +325,11 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Default 8 MiB: the most bytes of entries that are joined in one message to a peer. It bounds
-     * batches only: a single entry is always sent, and always taken, whatever it is here and there.
+     * Limits the total size of the entries that are batched into one message to a peer. A single
+     * larger entry is still sent and accepted, regardless of this setting on either node.
      *
-     * @param bytes 64 KiB to 64 MiB
-     * @return this
+     * @param bytes 64 KiB to 64 MiB; by default 8 MiB
+     * @return this builder
      */
     public Builder maxMessageBytes(int bytes) {
       maxMessageBytes = bytes;
@@ -361,11 +364,11 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Default 256 MiB: for the newest entries of the groups that may rest, lent to those that do
-     * not.
+     * Sets the memory budget for the entry caches of all groups that can quiesce. The groups that
+     * are awake share it, and each uses at most its {@link RaftConfig#tailCacheBytes}.
      *
-     * @param bytes 0 to 16 GiB; a group has at most its {@link RaftConfig#tailCacheBytes}
-     * @return this
+     * @param bytes 0 to 16 GiB; by default 256 MiB
+     * @return this builder
      */
     public Builder cacheBytes(long bytes) {
       cacheBytes = bytes;
@@ -373,39 +376,45 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Spreads the leaders of all groups over the hosts that do so too, by count and by load.
+     * Enables leader balancing, which spreads group leaders by count and load over all hosts that
+     * enable it. Requires a transport that supports host messages.
      *
-     * @return this
+     * @return this builder
      */
     public Builder balanceLeaders() {
       balances = true;
       return this;
     }
 
-    /** Replaces threads, clock, disk and random numbers all at once; the host does not close it. */
+    /**
+     * Replaces the threads, clock, disk and random numbers, for tests and simulation. The caller
+     * must close the environment.
+     */
     Builder environment(NodeEnvironment world) {
       environment = world;
       return this;
     }
 
     /**
-     * Starts the transport.
+     * Opens the host and starts its transport.
      *
-     * @return the host, which serves no group yet
-     * @throws io.bowline.raft.model.ConfigException naming what is missing
-     * @throws RaftException if the transport cannot start: the port is in use, for one; or if the
-     *     slf4j on the class path is older than 2.0
+     * @return the host, with no groups open yet
+     * @throws io.bowline.raft.model.ConfigException if settings are missing or invalid; it lists
+     *     every problem
+     * @throws RaftException if the transport cannot start, for example because the port is in use,
+     *     or if slf4j on the class path is older than 2.0
      */
     public RaftHost open() throws RaftException {
       Problems problems = new Problems("RaftHost");
-      problems.given("cluster", cluster, "name the cluster, the same on all nodes");
-      problems.given("node", node, "give this node an id of its own");
-      problems.given("transport", transport, "give it a GrpcTransport");
+      problems.given("cluster", cluster, "set a cluster ID, the same on all nodes");
+      problems.given("node", node, "set a node ID that is unique in the cluster");
+      problems.given("transport", transport, "set a transport, such as GrpcTransport");
       problems.within("maxMessageBytes", maxMessageBytes, 64 << 10, 64 << 20);
       HostServices.check(problems, quiesceAfter, cacheBytes, balances ? transport : null);
       problems.unless(
           environment == null || (callbackExecutor == null && disk == null),
-          "environment=%s comes with an executor and a disk of its own: set it or them",
+          "environment=%s has its own executor and disk: do not also set "
+              + "callbackExecutor or disk",
           environment);
       problems.throwIfAny();
       String unusable = GuardedLogger.unusable(Logger.class);

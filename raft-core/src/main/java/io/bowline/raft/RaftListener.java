@@ -5,81 +5,87 @@ import io.bowline.raft.model.NodeId;
 import java.util.Optional;
 
 /**
- * Hears what becomes of a node. Called on the callback executor, one call at a time, in the order
- * in which things happened; "lost" always comes before the next "gained", and is told when a leader
- * is closed or halts. May be late: use the term as a fencing token for whatever a leader does
- * outside the group. A method may call whatever of this library returns at once, and should not
- * block: one that waits holds up the events behind it, though no outcome of a call (see {@link
- * RaftHost.Builder#callbackExecutor}). What it throws is logged; the next events are told all the
- * same.
+ * Receives a node's lifecycle events. Methods are called on the callback executor, one at a time
+ * and in event order. {@link #leadershipLost} always precedes the next {@link #leadershipGained},
+ * and is also called when a leader closes or halts.
+ *
+ * <p>Events can arrive late. Use the term as a fencing token for anything that a leader does
+ * outside the group.
+ *
+ * <p>A listener may call any non-blocking method of this library, and should not block. Blocking
+ * delays later events, but not the outcomes of requests (see {@link
+ * RaftHost.Builder#callbackExecutor}). Exceptions are logged and do not stop later events.
  */
 public interface RaftListener {
   /**
-   * This node was elected.
+   * Called when this node becomes the leader.
    *
-   * @param term in which it leads; no other node leads in it
+   * @param term the new term, in which no other node can be leader
    */
   default void leadershipGained(long term) {}
 
   /**
-   * This node leads no longer.
+   * Called when this node stops being the leader.
    *
-   * @param term in which it led
+   * @param term the term in which it was the leader
    */
   default void leadershipLost(long term) {}
 
   /**
-   * The known leader or the term changed.
+   * Called when the known leader or that leader's term changes.
    *
-   * @param leader the leader, if one is known
-   * @param term of which this is said
+   * @param leader the leader, or empty if none is known
+   * @param term this node's term at the time of the change
    */
   default void leaderChanged(Optional<NodeId> leader, long term) {}
 
   /**
-   * This node goes by another membership: the one that it starts with, and then each one from when
-   * its entry is appended here (§6). An entry that is not committed may be overwritten; then the
-   * membership before it is told again.
+   * Called with the membership at startup, and then whenever this node appends a new membership
+   * entry (Raft paper §6). If an uncommitted entry is overwritten, the previous membership is
+   * reported again.
    *
-   * @param membership the one in force on this node
+   * @param membership the membership that this node now uses
    */
   default void membershipChanged(Membership membership) {}
 
   /**
-   * This node's directory is no member any more, and never will be again. It serves nobody from now
-   * on, and may be closed. Told again after each start, by the first member that it meets.
+   * Called when this replica learns that it was permanently removed from the group. It serves no
+   * more requests and can be closed. After each restart, the call is repeated as soon as the node
+   * reaches a member.
    *
-   * @param index of the first membership that does not name it
+   * @param index the log index of the first membership that excludes this replica
    */
   default void removed(long index) {}
 
   /**
-   * The node's health changed; docs/operations/health.md says after how long each trouble shows.
+   * Called when the node's health changes. docs/operations/health.md lists how long each kind of
+   * failure takes to detect.
    *
-   * @param serving whether it knows a leader, writes its log, and applies
+   * @param serving whether the node knows a leader and can both write and apply its log
    */
   default void healthChanged(boolean serving) {}
 
   /**
-   * A snapshot is on this node's disk, whole, and the log before it may go.
+   * Called when a snapshot is complete on this node's disk, so that the log it covers can be
+   * compacted.
    *
-   * @param index of the last entry whose effect it holds
-   * @param bytes on the disk
+   * @param index the last index that the snapshot includes
+   * @param bytes its size on disk
    */
   default void snapshotTaken(long index, long bytes) {}
 
   /**
-   * The state machine was given the state of a snapshot, at a start or because this node had fallen
-   * far behind: whatever was derived from its state before is to be made anew.
+   * Called after the state machine was restored from a snapshot, at startup or because this node
+   * fell far behind. Rebuild any caches that were derived from the previous state.
    *
-   * @param index of the last entry whose effect it holds now
+   * @param index the last index that the restored state includes
    */
   default void stateRestored(long index) {}
 
   /**
-   * The node stopped for good; its files are kept.
+   * Called when the node stops permanently because of an error. Its files are kept.
    *
-   * @param reason what happened and the way out
+   * @param reason the cause and the remedy
    */
   default void halted(String reason) {}
 }

@@ -4,68 +4,71 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 
 /**
- * Takes the figures of a node: called once for each batch, never for each entry, by the node's own
- * threads; must not block. Names are {@code bowline.<part>.<thing>} with the unit last
- * (docs/operations/metrics.md lists them).
+ * Receives the metrics of a host's nodes. The nodes' own threads report once per batch, never per
+ * entry, so implementations must be thread-safe and must not block. Names have the form {@code
+ * bowline.<component>.<metric>} and end with the unit; docs/operations/metrics.md lists them.
  */
 public interface RaftMetrics {
   /**
-   * The sink of one node's figures.
+   * Creates the sink for a node that is being opened.
    *
-   * @param group the tag {@code group}
-   * @param node the tag {@code node}
-   * @return called from then on
+   * @param group the value of the {@code group} tag
+   * @param node the value of the {@code node} tag
+   * @return the sink that receives all of that node's metrics
    */
   Sink node(GroupId group, NodeId node);
 
-  /** One node's figures. */
+  /** Receives the metrics of one node. */
   interface Sink {
     /**
-     * A gauge has a new value.
+     * Sets a gauge.
      *
-     * @param name such as {@code bowline.commit.index}
-     * @param value in the unit that the name ends in
+     * @param name the metric name, such as {@code bowline.commit.index}
+     * @param value the new value, in the unit at the end of the name
      */
     void set(String name, long value);
 
     /**
-     * A gauge of one peer has a new value.
+     * Sets a per-peer gauge.
      *
-     * @param name such as {@code bowline.peer.lag.entries}
-     * @param peer the tag {@code peer}
-     * @param value in the unit that the name ends in
+     * @param name the metric name, such as {@code bowline.peer.lag.entries}
+     * @param peer the value of the {@code peer} tag
+     * @param value the new value, in the unit at the end of the name
      */
     void set(String name, NodeId peer, long value);
 
     /**
-     * A counter grows.
+     * Increments a counter.
      *
-     * @param name such as {@code bowline.elections.total}
-     * @param delta by how much
+     * @param name the metric name, such as {@code bowline.elections.total}
+     * @param delta the amount to add
      */
     void add(String name, long delta);
 
     /**
-     * One of several counters of a name grows. By default they are one.
+     * Increments a tagged counter. The default implementation ignores the tag.
      *
-     * @param name such as {@code bowline.refusals.total}
-     * @param tag the same for all of that name, such as {@code reason}
-     * @param value one of a few, such as {@code not_leader}
-     * @param delta by how much
+     * @param name the metric name, such as {@code bowline.refusals.total}
+     * @param tag the tag key, such as {@code reason}; always the same for a given name
+     * @param value the tag value, from a small fixed set, such as {@code not_leader}
+     * @param delta the amount to add
      */
     default void add(String name, String tag, String value, long delta) {
       add(name, delta);
     }
 
     /**
-     * Something took time.
+     * Records a duration.
      *
-     * @param name such as {@code bowline.log.fsync.seconds}
-     * @param nanos how long, in nanoseconds whatever the name's unit
+     * @param name the metric name, such as {@code bowline.log.fsync.seconds}
+     * @param nanos the duration in nanoseconds, regardless of the unit in the name
      */
     void time(String name, long nanos);
 
-    /** The node is closed or halted: nothing comes any more, and nothing of it need be kept. */
+    /**
+     * Called when the node has closed or halted. No more calls follow, so its metrics can be
+     * unregistered.
+     */
     default void close() {}
   }
 }

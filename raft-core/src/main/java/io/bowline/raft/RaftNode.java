@@ -31,11 +31,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of one group, running in this process. Safe from any thread; no method blocks but
- * {@link #close}.
+ * A running replica of one Raft group, through which the application proposes commands and reads
+ * state.
  *
- * @param <C> a command
- * @param <R> a reply
+ * <p>Thread-safe. Only {@link #close} blocks.
+ *
+ * @param <C> the command and query type
+ * @param <R> the reply type
  */
 public final class RaftNode<C, R> implements AutoCloseable {
   private static final GuardedLogger LOG = GuardedLogger.of(RaftNode.class);
@@ -48,7 +50,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   private final StateMachineAdapter<C, R> adapter;
   private final String place;
 
-  /** One thread at a time. */
+  /** Not thread-safe, so it is guarded by its own monitor. */
   private final RandomGenerator sessionKeys;
 
   RaftNode(
@@ -68,26 +70,30 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Proposes one command (Raft paper §5.3, §8), once: a retry after {@link Outcome.Unknown} may
-   * apply it twice; see {@link #openSession}.
+   * Proposes a command, without retries (Raft paper §5.3, §8). Retrying after {@link
+   * Outcome.Unknown} may apply the command twice; use {@link #openSession} to retry safely.
    *
-   * <p>One that is refused at once has ended when this method returns. A callback that proposes it
-   * again there and then calls itself, until the stack is full: let it pause first.
+   * <p>If the proposal is refused immediately, the returned future is already complete. A callback
+   * that retries without a delay then recurses until the stack overflows, so schedule retries
+   * instead.
    *
-   * @param command encoded once, and decoded once to see that replicas can, before this method
-   *     returns; may be changed afterwards. If the codec throws, it is refused as {@link
-   *     Refusal.Invalid}
-   * @return completes once and never exceptionally, at the latest after {@link
-   *     RaftConfig#proposalTimeout()}, on the callback executor; it counts against {@link
-   *     RaftConfig#maxPendingProposals()} until what is chained to it has returned, which should
-   *     not block, see {@link RaftHost.Builder#callbackExecutor}
-   * @throws CommandTooLargeException if it encodes to over {@link RaftConfig#maxCommandBytes()}
+   * @param command the command. Before this method returns, it is encoded and then decoded to check
+   *     that replicas can read it, so the caller may modify it afterwards. If the codec throws, it
+   *     is refused with {@link Refusal.Invalid}
+   * @return a future that completes on the callback executor within {@link
+   *     RaftConfig#proposalTimeout()}, never exceptionally. The proposal counts against {@link
+   *     RaftConfig#maxPendingProposals()} until the future's callbacks return, and they should not
+   *     block (see {@link RaftHost.Builder#callbackExecutor})
+   * @throws CommandTooLargeException if the encoded command exceeds {@link
+   *     RaftConfig#maxCommandBytes()}
    */
   public CompletableFuture<Outcome<R>> propose(C command) {
     return encoded(command, bytes -> propose(EntryType.COMMAND, null, bytes));
   }
 
-  /** Goes on with a command's bytes; one that has none is refused, as by a client. */
+  /**
+   * Encodes the command and passes the bytes to {@code then}. Returns a refusal if the codec fails.
+   */
   CompletableFuture<Outcome<R>> encoded(
       C command, Function<byte[], CompletableFuture<Outcome<R>>> then) {
     boolean interrupted = Thread.currentThread().isInterrupted();
@@ -97,7 +103,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     } catch (Exception | Error thrown) {
       return CompletableFuture.completedFuture(refused(StateMachineAdapter.encodeThrew(thrown)));
     } finally {
-      UserCodeGuard.clean(interrupted); // what the codec leaves on its caller's thread
+      UserCodeGuard.clean(interrupted); // clear any interrupt that the codec set
     }
     if (bytes.length > config.maxCommandBytes()) {
       throw new CommandTooLargeException(bytes.length, config.maxCommandBytes());
@@ -105,7 +111,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return then.apply(bytes);
   }
 
-  /** The outcome of a call in this process that is refused. */
+  /** Counts the refusal of a local request and returns its outcome. */
   <T> Outcome<T> refused(Refusal refusal) {
     runtime.refusals().count(refusal);
     return new Outcome.NotCommitted<>(refusal, leader());
@@ -128,24 +134,25 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Reads linearizably.
+   * Performs a linearizable read. This node must be the leader.
    *
-   * @param query what is asked
-   * @return as {@link #read(Object, ReadMode)}
+   * @param query the query for the state machine
+   * @return the outcome, as described for {@link #read(Object, ReadMode)}
    */
   public CompletableFuture<Outcome<R>> read(C query) {
     return read(query, ReadMode.linearizable());
   }
 
   /**
-   * Asks the state machine, by the mode given (thesis §6.4). It costs no log entry and no disk. The
-   * default mode and the lease need the leader; every member serves the others.
+   * Queries the state machine with the given consistency (thesis §6.4). A read writes nothing to
+   * the log or the disk. The default linearizable mode and lease reads require the leader; any
+   * member serves the other modes.
    *
-   * @param query what is asked; handed to the state machine as it is
+   * @param query passed to the state machine directly, without being encoded or copied
    * @param mode how fresh the answer must be
-   * @return completes once and never exceptionally, at the latest after {@link
-   *     RaftConfig#proposalTimeout()}: answered, or {@link Outcome.NotCommitted}; what is chained
-   *     to it should not block, see {@link RaftHost.Builder#callbackExecutor}
+   * @return a future that completes with the answer or {@link Outcome.NotCommitted} within {@link
+   *     RaftConfig#proposalTimeout()}, never exceptionally. Its callbacks should not block (see
+   *     {@link RaftHost.Builder#callbackExecutor})
    */
   public CompletableFuture<Outcome<R>> read(C query, ReadMode mode) {
     Objects.requireNonNull(mode, "mode");
@@ -159,21 +166,22 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Waits, on the leader, until an index is applied on the voters of the membership that is in
-   * force now. They say so with their answers to heartbeats: it ends up to two heartbeats later.
+   * Returns a future that completes when enough of the current voters have applied an index. This
+   * node must be the leader. Voters report their progress in heartbeat replies, so completion can
+   * lag by up to two heartbeat intervals.
    *
-   * @param index from an outcome; from 0
-   * @param reach on how many of them
-   * @return completes once and never exceptionally, as a read does: with that index; with {@link
-   *     Refusal.NotYet} shortly before {@link RaftConfig#proposalTimeout()} is over; with {@link
-   *     Refusal.NotLeader} if this node does not lead, or steps down
+   * @param index a log index, usually from an outcome; not negative
+   * @param reach how many voters must have applied it
+   * @return a future that never completes exceptionally. It yields the index on success, {@link
+   *     Refusal.NotYet} shortly before {@link RaftConfig#proposalTimeout()} expires, or {@link
+   *     Refusal.NotLeader} if this node is not the leader or steps down
    */
   public CompletableFuture<Outcome<Long>> watch(long index, Reach reach) {
     StackSpaceProbe.require();
     LocalWatch watch = new LocalWatch(this, index, Objects.requireNonNull(reach), deadline());
     Refusal refusal =
         index < 0
-            ? new Refusal.Invalid("index=" + index + " is below 0: take it from an outcome")
+            ? new Refusal.Invalid("index=" + index + " is negative. Use the index of an outcome")
             : runtime.read(List.of(watch), false);
     if (refusal != null) {
       watch.refused(refusal);
@@ -184,8 +192,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
   /**
    * Opens a session, which makes retries safe (thesis §6.3).
    *
-   * @return completes once and never exceptionally; the reply is the session; what is chained to it
-   *     should not block, see {@link RaftHost.Builder#callbackExecutor}
+   * @return a future whose reply is the session. It never completes exceptionally, and its
+   *     callbacks should not block (see {@link RaftHost.Builder#callbackExecutor})
    */
   public CompletableFuture<Outcome<RaftSession<C, R>>> openSession() {
     StackSpaceProbe.require();
@@ -198,20 +206,21 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * An operator's work; members and leader are changed by the leader's alone.
+   * Returns this node's administrative operations. Membership changes and leadership transfers work
+   * only on the leader.
    *
-   * @return with a minute for each wish
+   * @return the operations, with a default timeout of one minute
    */
   public RaftAdmin admin() {
     return new RaftAdmin(this);
   }
 
   /**
-   * Takes a snapshot of the state now, whatever is due (Raft paper §7). It is written while the
-   * node goes on, at the speed of {@link SnapshotConfig#bytesPerSecond()}.
+   * Takes a snapshot now, even if none is due (Raft paper §7). It is written in the background,
+   * limited to {@link SnapshotConfig#bytesPerSecond()}.
    *
-   * @return completes once and never exceptionally, on the callback executor: when the snapshot is
-   *     on the disk and was read back, or with the reason why there is none
+   * @return a future that completes on the callback executor, never exceptionally: either after the
+   *     snapshot has been written and verified, or with the reason why none was taken
    */
   public CompletableFuture<SnapshotOutcome> snapshot() {
     StackSpaceProbe.require();
@@ -230,13 +239,15 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return host.environment().nanoTime() + config.proposalTimeout().toNanos();
   }
 
-  /** A client's requests, all for this group; the caller flushes the buffer afterwards. */
+  /**
+   * Processes a remote client's requests for this group. The caller must flush {@code replies}
+   * afterwards.
+   */
   void requests(List<ClientRequest> batch, Greetings greetings, ReplyBuffer replies) {
     new ClientRequestBatch<>(this, adapter, config, host.environment().nanoTime(), replies)
         .take(batch, greetings);
   }
 
-  /** For an outcome that has an index: nothing has one before the founding. */
   FoundingId founding() {
     return Objects.requireNonNull(runtime.foundingId());
   }
@@ -250,49 +261,52 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * The group's id.
+   * Returns the group to which this node belongs.
    *
-   * @return the id
+   * @return the group ID
    */
   public GroupId group() {
     return group;
   }
 
   /**
-   * Whether this node is elected, as far as it knows.
+   * Returns whether this node believes that it is the leader.
    *
-   * @return true from its election until it learns of another, loses its quorum, is closed or halts
+   * @return true from its election until it learns of a newer leader, loses its quorum, closes or
+   *     halts
    */
   public boolean isLeader() {
     return host.node().equals(leader());
   }
 
   /**
-   * The leader, as far as this node knows: where to send a caller that got {@link
-   * Refusal.NotLeader}. Never blocks, so callbacks may ask.
+   * Returns the leader known to this node, for example to redirect a caller after {@link
+   * Refusal.NotLeader}. Never blocks, so it is safe in callbacks.
    *
-   * @return the leader, this node or another one; null if it knows of none, is closed or has halted
+   * @return the leader, which may be this node; null if none is known or this node has closed or
+   *     halted
    */
   public @Nullable NodeId leader() {
     return runtime.view().leader();
   }
 
   /**
-   * The group's application level, as far as this node has applied its log: a command that is
-   * proposed from now on is applied at this level or a higher one. It may lag, after a restart too,
-   * and so is nothing for {@link StateMachine#apply} to go by. Never blocks.
+   * Returns the group's application level as of this node's last applied entry. A command proposed
+   * from now on is applied at this level or higher. The value can lag, also after a restart, so
+   * {@link StateMachine#apply} must use {@link CommittedBatch#applicationLevel} instead. Never
+   * blocks.
    *
-   * @return from 1
+   * @return at least 1
    */
   public int applicationLevel() {
     return runtime.applicationLevel();
   }
 
   /**
-   * A picture of the node; of one that is closed or has halted, the last one.
+   * Returns the node's current status, or its final status if it has closed or halted.
    *
-   * @return completes soon, on the callback executor; what is chained to it should not block, see
-   *     {@link RaftHost.Builder#callbackExecutor}
+   * @return a future that completes on the callback executor. Its callbacks should not block (see
+   *     {@link RaftHost.Builder#callbackExecutor})
    */
   public CompletableFuture<NodeStatus> status() {
     StackSpaceProbe.require();
@@ -306,8 +320,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Ends in order, as {@link #close(Duration)} does. Waits at most 10 s and logs what still keeps
-   * the node open then. Idempotent.
+   * Shuts down gracefully, like {@link #close(Duration)} with a timeout of 10 s. If the timeout
+   * expires, logs what the node is still waiting for. Idempotent.
    */
   @Override
   public void close() {
@@ -315,16 +329,19 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Ends in order. A leader first says that it does not serve, hands over (thesis §3.10) and
-   * answers what it has taken, for an election timeout and a quarter or half of the patience at
-   * most. What is pending then ends as unknown. Once the log is closed its directory is free and
-   * the group can be opened again. Only a write to the disk that does not come back keeps it, for
-   * then nobody knows what it still writes; a full disk does not.
+   * Shuts down gracefully. A leader first reports that it is not serving, transfers leadership
+   * (thesis §3.10) and finishes the requests that it has accepted. That phase lasts at most 1.25
+   * election timeouts or half of the given timeout, whichever is shorter. Proposals still pending
+   * afterwards end as unknown.
+   *
+   * <p>Once the log is closed, its directory is unlocked and the group can be opened again. A hung
+   * disk write keeps the directory locked, because it could still modify the files. A full disk
+   * does not.
    *
    * @param patience how long to wait
-   * @return true if the log is closed, its directory is free, and the state machine has come back
-   *     from its last call; false if not in time: {@link #unclosed} says what is missing, the end
-   *     goes on in the background, and a call of the state machine may still be under way
+   * @return true if the log is closed, its directory is unlocked, and the last state machine call
+   *     has returned. False on timeout: the shutdown then continues in the background, the state
+   *     machine may still be running, and {@link #unclosed} gives the reason
    */
   public boolean close(Duration patience) {
     boolean closed = await(end(patience), patience);
@@ -339,7 +356,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
         .ifPresent(
             why ->
                 LOG.about(host.node(), group)
-                    .warn(null, "not closed after " + patience + ": " + why));
+                    .warn(null, "the node is not closed after " + patience + ": " + why));
   }
 
   static boolean await(CompletableFuture<?> done, Duration patience) {
@@ -355,9 +372,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * What keeps this node from being closed.
+   * Explains why this node is not fully closed yet.
    *
-   * @return a sentence that names what it waits for and where; empty once it is closed
+   * @return the storage location and what the node is waiting for; empty once it is closed
    */
   public Optional<String> unclosed() {
     String why = runtime.unclosed();
@@ -365,9 +382,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Ends in order without waiting.
+   * Starts a graceful shutdown and returns immediately.
    *
-   * @return completes on the callback executor when {@link #close(Duration)} would return true
+   * @return a future that completes on the callback executor when {@link #close(Duration)} would
+   *     return true
    */
   public CompletableFuture<@Nullable Void> closeAsync() {
     CompletableFuture<@Nullable Void> told = new CompletableFuture<>();
@@ -376,7 +394,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return told;
   }
 
-  /** Begins the end; completes on a stage of ours, so nothing of an embedder's is chained to it. */
+  /**
+   * Starts the shutdown. The future completes on an internal stage, so user code must not be
+   * chained to it.
+   */
   CompletableFuture<@Nullable Void> end(Duration patience) {
     StackSpaceProbe.require();
     CompletableFuture<@Nullable Void> closed =

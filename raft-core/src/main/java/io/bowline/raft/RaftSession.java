@@ -8,12 +8,14 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A session of this node with its group (thesis §6.3): a command proposed again under the sequence
- * it had has one effect, and its retry gets the first reply. It expires when it is unused for the
- * lifetime that the membership names. Safe from any thread.
+ * A client session that makes retries safe (thesis §6.3). A command that is proposed several times
+ * with the same sequence number is applied once, and every retry receives the original reply. The
+ * session expires after it has been idle for the group's session lifetime.
  *
- * @param <C> a command
- * @param <R> a reply
+ * <p>Thread-safe.
+ *
+ * @param <C> the command type
+ * @param <R> the reply type
  */
 public final class RaftSession<C, R> {
   private final RaftNode<C, R> node;
@@ -21,10 +23,13 @@ public final class RaftSession<C, R> {
   private final SessionKey key;
   private long nextSequence = 1;
 
-  /** Sequences that may be retried; this object's lock guards it and what it holds. */
+  /**
+   * The sequence numbers that may still be retried. The map and its values are guarded by {@code
+   * this}.
+   */
   private final TreeMap<Long, Attempts> wanted = new TreeMap<>();
 
-  /** How many attempts of one command are under way or ended without a certain answer. */
+  /** Counts the attempts of one command that are in flight or may have been applied. */
   private static final class Attempts {
     int uncertain;
   }
@@ -35,24 +40,27 @@ public final class RaftSession<C, R> {
     this.key = key;
   }
 
-  /** With the id it names the session, also to a node that was opened anew. */
+  /**
+   * Returns the key that, together with the ID, identifies this session, also after a node restart.
+   */
   SessionKey key() {
     return key;
   }
 
   /**
-   * The session's id: the index of the entry that opened it.
+   * Returns the session ID, which is the index of the log entry that opened the session.
    *
-   * @return from 1
+   * @return at least 1
    */
   public long id() {
     return id;
   }
 
   /**
-   * Reserves a number for a command that may be retried.
+   * Reserves a sequence number for a command that may be retried. It stays reserved until {@link
+   * #forget} is called.
    *
-   * @return from 1, growing; wanted until {@link #forget}
+   * @return the next number, starting at 1
    */
   public synchronized long nextSequence() {
     long sequence = nextSequence++;
@@ -61,14 +69,14 @@ public final class RaftSession<C, R> {
   }
 
   /**
-   * Proposes a command under its number, for the first time or again; attempts may overlap.
+   * Proposes or retries a command with a reserved sequence number. Attempts may overlap.
    *
-   * @param sequence from {@link #nextSequence}, the same command each time
-   * @param command as for {@link RaftNode#propose}
-   * @return as for {@link RaftNode#propose}; {@link Outcome.NotCommitted} says that no attempt was
-   *     applied so far, {@link Outcome.Unknown} also that this one was refused while another one
-   *     may have been
-   * @throws IllegalArgumentException if the number is not reserved or was forgotten
+   * @param sequence a number from {@link #nextSequence}; always use it with the same command
+   * @param command see {@link RaftNode#propose}
+   * @return see {@link RaftNode#propose}. {@link Outcome.NotCommitted} means that no attempt has
+   *     been applied so far. If this attempt is refused but another may have been applied, the
+   *     outcome is {@link Outcome.Unknown}
+   * @throws IllegalArgumentException if the number was never reserved or has been forgotten
    */
   public CompletableFuture<Outcome<R>> propose(long sequence, C command) {
     Attempts attempts = reserved(sequence);
@@ -97,7 +105,10 @@ public final class RaftSession<C, R> {
     return new SessionHeader(id, key, sequence, wanted.firstKey());
   }
 
-  /** Only a refusal makes an attempt certain, and only if all are certain the command is. */
+  /**
+   * Turns a refusal into an unknown outcome unless all other attempts of the command were refused
+   * too.
+   */
   private synchronized Outcome<R> judge(Attempts attempts, boolean began, Outcome<R> outcome) {
     if (began && outcome instanceof Outcome.NotCommitted<R>) {
       attempts.uncertain--;
@@ -110,10 +121,11 @@ public final class RaftSession<C, R> {
   }
 
   /**
-   * Proposes a command that the caller will not retry by itself.
+   * Proposes a command that the caller will not retry, with a sequence number that is reserved and
+   * released automatically.
    *
-   * @param command as for {@link RaftNode#propose}
-   * @return as for {@link RaftNode#propose}
+   * @param command see {@link RaftNode#propose}
+   * @return see {@link RaftNode#propose}
    */
   public CompletableFuture<Outcome<R>> propose(C command) {
     long sequence = nextSequence();
@@ -126,9 +138,10 @@ public final class RaftSession<C, R> {
   }
 
   /**
-   * Says that a command will not be proposed again: its reply need not be kept.
+   * Releases a sequence number that will not be retried, so that the group can discard its cached
+   * reply.
    *
-   * @param sequence from {@link #nextSequence}
+   * @param sequence a number from {@link #nextSequence}
    */
   public synchronized void forget(long sequence) {
     wanted.remove(sequence);

@@ -68,7 +68,7 @@ final class ReplicaRequestHandler {
     HostDirectory directory = directoryFor(group);
     if (directory == null) {
       return CompletableFuture.completedFuture(
-          answer(request, "it has no host directory: open one with RaftHost.directory"));
+          answer(request, "the host has no host directory: open one with RaftHost.directory"));
     }
     if (directory.worksOn(group)) {
       return null;

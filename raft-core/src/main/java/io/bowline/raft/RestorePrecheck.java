@@ -6,14 +6,16 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 
-/** Whether a state machine can be brought to where a storage's log begins. */
+/** Checks, before a node starts, that its state machine can be restored from the stored data. */
 final class RestorePrecheck {
-  private static final GuardedLogger LOG =
-      GuardedLogger.of(GroupBuilder.class); // its caller gave it
+  private static final GuardedLogger LOG = GuardedLogger.of(GroupBuilder.class); // the public class
 
   private RestorePrecheck() {}
 
-  /** A machine that begins with nothing would go on behind entries that it has never seen. */
+  /**
+   * Requires a {@link Snapshottable} state machine if the storage has snapshots or a compacted log.
+   * Any other state machine would start empty and miss the compacted entries.
+   */
   static void require(
       NodeId node, GroupId group, StateMachine<?, ?> stateMachine, RaftStorage opened)
       throws RaftException {
@@ -26,7 +28,7 @@ final class RestorePrecheck {
       throw new RaftException(
           "group '"
               + group
-              + "' has snapshots, and its log begins behind index "
+              + "' has snapshots, and its log starts after index "
               + index
               + ": "
               + stateMachine.getClass().getName()
@@ -35,7 +37,6 @@ final class RestorePrecheck {
               + " to be restored from them");
     }
     LOG.about(node, group)
-        .info(
-            "the state machine takes no snapshots (it is not Snapshottable): its log will not end");
+        .info("the state machine is not Snapshottable, so the log will grow without limit");
   }
 }

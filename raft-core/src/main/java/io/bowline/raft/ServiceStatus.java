@@ -6,16 +6,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How a node serves its callers.
+ * A node's health and request statistics.
  *
- * @param trouble why it does not serve (docs/operations/health.md); empty while it does
- * @param sessions that are open, as far as the log is applied here
- * @param refused calls since its start, for each reason that was given
- * @param timedCommits how many batches were timed from their append to their commit, whenever it
- *     has led: one in each round trip
- * @param commitTime the sum of these times; two pictures give the mean between them
- * @param applicationLevel the highest one that this process knows
- * @param config this node's own settings
+ * @param trouble why the node is not serving (docs/operations/health.md); empty while it is healthy
+ * @param sessions the number of open sessions as of the last applied entry
+ * @param refused the requests refused since the node started, by reason
+ * @param timedCommits the number of append-to-commit latency samples; a leader takes one per
+ *     replication round trip
+ * @param commitTime the sum of those samples; compare two statuses to get the mean for the interval
+ *     between them
+ * @param applicationLevel the highest application level that this process supports
+ * @param config this node's configuration
  */
 public record ServiceStatus(
     Optional<String> trouble,
@@ -26,11 +27,12 @@ public record ServiceStatus(
     int applicationLevel,
     RaftConfig config) {
   /**
-   * The calls that were refused for one reason.
+   * The requests that were refused for one reason.
    *
-   * @param reason as the metric {@code bowline.refusals.total} has it, such as {@code not_leader}
-   * @param count since the node's start
-   * @param last the newest of them
+   * @param reason the {@code reason} tag of the metric {@code bowline.refusals.total}, such as
+   *     {@code not_leader}
+   * @param count the number since the node started
+   * @param last the most recent refusal
    */
   public record Refused(String reason, long count, Refusal last) {}
 }

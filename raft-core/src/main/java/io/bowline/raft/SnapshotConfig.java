@@ -4,19 +4,19 @@ import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.SnapshotCompression;
 
 /**
- * When a node takes snapshots of a {@link Snapshottable} state machine, and how fast. A node's own:
- * members may differ.
+ * Controls when and how fast a node takes snapshots of a {@link Snapshottable} state machine.
+ * Members may use different values.
  *
- * @param everyLogBytes of log that lie between two snapshots, at least; 4 KiB to 1 PiB. Each node
- *     adds up to a quarter each time, and waits until as much log has come as the last snapshot had
- *     bytes, if that is more. On the disk are at most two snapshots, twice as much log, and four
- *     log files that are written again
- * @param bytesPerSecond at which snapshots are written, read back, restored and sent, all of them
- *     together; 64 KiB to 1 TiB
- * @param maxPinnedLogBytes of log that are kept for a member which is being sent a snapshot, so
- *     that it can go on from there; at least {@code everyLogBytes}, at most 1 PiB. Above it the
- *     transfer fails, and is tried again after a pause that doubles
- * @param compression of the state in those that this node writes; who restores one needs it, too
+ * @param everyLogBytes the minimum log growth between two snapshots; 4 KiB to 1 PiB. Each node adds
+ *     up to 25% of jitter, and uses the size of its last snapshot instead if that is larger. The
+ *     disk holds at most two snapshots, two such intervals of log, and four recycled log segments
+ * @param bytesPerSecond the combined rate limit for writing, verifying, restoring and sending
+ *     snapshots; 64 KiB to 1 TiB
+ * @param maxPinnedLogBytes how much log the leader retains for a member that is receiving a
+ *     snapshot, so that it can catch up afterwards; {@code everyLogBytes} to 1 PiB. Beyond this
+ *     limit the transfer fails and is retried with exponential backoff
+ * @param compression the compression for snapshots that this node writes; every node that restores
+ *     them must support it
  */
 public record SnapshotConfig(
     long everyLogBytes,
@@ -28,13 +28,14 @@ public record SnapshotConfig(
   private static final long MOST = 1L << 50;
 
   /**
-   * Checks all of it.
+   * Validates all settings.
    *
    * @param everyLogBytes see the record
    * @param bytesPerSecond see the record
    * @param maxPinnedLogBytes see the record
    * @param compression see the record
-   * @throws io.bowline.raft.model.ConfigException naming every problem at once
+   * @throws io.bowline.raft.model.ConfigException if the settings are invalid; it lists every
+   *     problem
    */
   public SnapshotConfig {
     Problems problems = new Problems("SnapshotConfig");
@@ -43,10 +44,13 @@ public record SnapshotConfig(
     problems.within("maxPinnedLogBytes", maxPinnedLogBytes, LEAST_LOG, MOST);
     problems.unless(
         maxPinnedLogBytes >= everyLogBytes,
-        "maxPinnedLogBytes=%d is under everyLogBytes=%d: no member could go on behind a snapshot",
+        "maxPinnedLogBytes=%d is less than everyLogBytes=%d, so a member could not "
+            + "catch up after"
+            + " receiving a snapshot",
         maxPinnedLogBytes,
         everyLogBytes);
-    problems.given("compression", compression, "for none there is SnapshotCompression.NONE");
+    problems.given(
+        "compression", compression, "use SnapshotCompression.NONE to disable compression");
     if (compression != null && !SnapshotCompression.isBuiltIn(compression)) {
       int least = SnapshotCompression.LEAST_OWN_CODE;
       problems.within("compression.code", compression.code(), least, SnapshotCompression.MOST_CODE);
@@ -55,21 +59,21 @@ public record SnapshotConfig(
   }
 
   /**
-   * The defaults.
+   * Returns the default configuration.
    *
-   * @return a snapshot every 256 MiB of log, at 64 MiB a second, with 4 GiB of log for who needs
-   *     it, not compressed
+   * @return an uncompressed snapshot every 256 MiB of log, at 64 MiB per second, with up to 4 GiB
+   *     of log retained during transfers
    */
   public static SnapshotConfig defaults() {
     return new SnapshotConfig(256L << 20, 64L << 20, 4L << 30, SnapshotCompression.NONE);
   }
 
   /**
-   * With other intervals.
+   * Changes the snapshot interval.
    *
-   * @param bytes see {@link #everyLogBytes()}; {@code maxPinnedLogBytes} is raised to it if it is
-   *     less
-   * @return the changed settings
+   * @param bytes see {@link #everyLogBytes()}; a smaller {@code maxPinnedLogBytes} is raised to
+   *     this value
+   * @return a modified copy
    */
   public SnapshotConfig withEveryLogBytes(long bytes) {
     return new SnapshotConfig(
@@ -77,31 +81,31 @@ public record SnapshotConfig(
   }
 
   /**
-   * With another speed.
+   * Changes the rate limit.
    *
    * @param bytes see {@link #bytesPerSecond()}
-   * @return the changed settings
+   * @return a modified copy
    */
   public SnapshotConfig withBytesPerSecond(long bytes) {
     return new SnapshotConfig(everyLogBytes, bytes, maxPinnedLogBytes, compression);
   }
 
   /**
-   * With another bound on what is kept for others.
+   * Changes how much log is retained during snapshot transfers.
    *
    * @param bytes see {@link #maxPinnedLogBytes()}
-   * @return the changed settings
+   * @return a modified copy
    */
   public SnapshotConfig withMaxPinnedLogBytes(long bytes) {
     return new SnapshotConfig(everyLogBytes, bytesPerSecond, bytes, compression);
   }
 
   /**
-   * With compressed snapshots. It pays where the disk or the network is slower than the processor,
-   * see docs/operations/configuration.md.
+   * Changes the compression. Compression helps when the disk or network is the bottleneck rather
+   * than the CPU; see docs/operations/configuration.md.
    *
    * @param value see {@link #compression()}
-   * @return the changed settings
+   * @return a modified copy
    */
   public SnapshotConfig withCompression(SnapshotCompression value) {
     return new SnapshotConfig(everyLogBytes, bytesPerSecond, maxPinnedLogBytes, value);

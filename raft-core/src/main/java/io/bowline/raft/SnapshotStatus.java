@@ -6,20 +6,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's snapshots and the log behind them.
+ * The state of a node's snapshots, and the size of its log.
  *
- * @param newest the one with which this node would start; {@code null} if there is none
- * @param logBytes that the log takes on the disk
- * @param underWay what is done with snapshots now, and how far it is
+ * @param newest the snapshot that this node would restore at startup, or {@code null} if there is
+ *     none
+ * @param logBytes the size of the log on disk
+ * @param underWay the snapshot operations in progress
  */
 public record SnapshotStatus(@Nullable Newest newest, long logBytes, List<SnapshotWork> underWay) {
   /**
-   * A snapshot that is whole.
+   * The newest complete snapshot.
    *
-   * @param index of the last entry whose effect it holds
-   * @param bytes on the disk
-   * @param age since it was taken, or since this process restored it
-   * @param took how long it was written and read back; zero if an earlier process did that
+   * @param index the last index that it includes
+   * @param bytes its size on disk
+   * @param age the time since it was taken, or since this process restored it
+   * @param took the time spent writing and verifying it; zero if an earlier process wrote it
    */
   public record Newest(long index, long bytes, Duration age, Duration took) {}
 }

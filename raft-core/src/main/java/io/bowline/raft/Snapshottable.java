@@ -3,36 +3,36 @@ package io.bowline.raft;
 import java.io.InputStream;
 
 /**
- * Implemented by a {@link StateMachine} whose log may end: its state is written down now and then,
- * and the entries that it came from are removed (Raft paper §7). A node that starts, or that was
- * away for too long, begins with such a snapshot. Without this interface the log grows for ever.
+ * Implemented by a {@link StateMachine} that supports snapshots and therefore log compaction (Raft
+ * paper §7). A node restores a snapshot when it starts or has fallen too far behind. Without this
+ * interface the log grows without limit.
  *
- * <p>{@code apply}, {@code query}, {@link #snapshot} and {@link #restore} are never called at the
- * same time. Only {@link StateSnapshot#writeTo} runs beside them, on another thread. Sessions and
- * their replies are kept by the library.
+ * <p>{@code apply}, {@code query}, {@link #snapshot} and {@link #restore} are never called
+ * concurrently. Only {@link StateSnapshot#writeTo} runs in parallel with them, on another thread.
+ * The library adds the sessions and their replies to each snapshot itself.
  */
 public interface Snapshottable {
   /**
-   * The state as it is now, between two batches. Must return at once, whatever the state's size:
-   * nothing is applied meanwhile. A persistent map is handed out as it is; a mutable one is copied
-   * piece by piece, as it changes.
+   * Captures the current state, between two batches. No commands are applied during the call, so it
+   * must return quickly however large the state is. Use a persistent data structure or
+   * copy-on-write.
    *
-   * @return what later batches do not change; written once, and then closed
-   * @throws Exception leaves the machine as it is; it is asked again later, and the log stays
+   * @return a view that later batches do not change; the library writes it once and then closes it
+   * @throws Exception to abandon this snapshot; the node keeps its log and tries again later
    */
   StateSnapshot snapshot() throws Exception;
 
   /**
-   * Replaces all state by what a {@link StateSnapshot} has written, here or on another replica, and
-   * in this or an older version of the service. Called when a node starts, and when its leader no
-   * longer has the entries that come next. May take long: calls for this group wait or are refused,
-   * other groups go on.
+   * Replaces the entire state with data that a {@link StateSnapshot} wrote, possibly on another
+   * replica or in an older version of the application. Called at startup, and when the leader has
+   * compacted entries that this node needs. It may take a long time: requests for this group wait
+   * or are refused, and other groups are unaffected.
    *
-   * @param state ends where the state does; every byte was checked before it is handed out. Not
-   *     valid afterwards
-   * @throws Exception halts the node, which neither applies nor answers anything more. But if the
-   *     stream itself threw, the file is damaged: then this method is called again, with another
-   *     snapshot, and has to replace everything again, also what it had taken by half
+   * @param state the snapshot data, valid only during the call. The stream ends with the state, and
+   *     checksums are verified before bytes are returned
+   * @throws Exception to halt the node. If the stream itself threw, however, the snapshot file is
+   *     corrupt and this method is called again with another snapshot. That call must also discard
+   *     any partially restored state
    */
   void restore(InputStream state) throws Exception;
 }

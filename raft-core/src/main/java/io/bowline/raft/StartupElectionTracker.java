@@ -6,20 +6,32 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The groups that were opened lately, and how many of them look for a leader. One that loses its
- * leader soon counts again: the hosts have more to do than they can. Not safe for several threads.
+ * Counts the recently opened groups that have no leader, so that {@link PacedGroupOpener} can limit
+ * concurrent elections. A group that soon loses its leader is counted again, because that indicates
+ * overloaded hosts. If no group finds its first leader within a timeout, all tracked groups are
+ * dropped so that opening continues.
+ *
+ * <p>Not thread-safe.
  */
 final class StartupElectionTracker {
-  /** So long a group has had its leader before it is forgotten. */
+  /** A group is no longer tracked after it has had a leader for this long. */
   static final long SETTLED_NANOS = 2_000_000_000L;
 
-  /** When for so long no group has found its first leader or a quorum, their peers are down. */
+  /**
+   * If no group finds a first leader or reaches a quorum of hosts for this long, the peers are
+   * presumed down.
+   */
   static final long PATIENCE_NANOS = 4_000_000_000L;
 
-  /** The same from then on, until one finds a leader. */
+  /**
+   * The shorter timeout that applies while peers are presumed down, until a group finds a leader.
+   */
   static final long ALONE_NANOS = 1_600_000_000L;
 
-  /** The same where a quorum of hosts answers: they are busy, or do not have these groups. */
+  /**
+   * The longer timeout that applies if a quorum of hosts responds. They are busy or have not opened
+   * these groups.
+   */
   static final long BUSY_NANOS = 20_000_000_000L;
 
   private static final class Opened {
@@ -50,7 +62,7 @@ final class StartupElectionTracker {
     groups.add(new Opened(group, nowNanos));
   }
 
-  /** Looks at each: how many have no leader, and are waited for. */
+  /** Polls the tracked groups and returns how many are still expected to find a leader. */
   int electing(long nowNanos) {
     int electing = 0;
     for (Opened one : groups) {

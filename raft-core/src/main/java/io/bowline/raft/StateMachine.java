@@ -1,35 +1,37 @@
 package io.bowline.raft;
 
 /**
- * The part of a service that is replicated (Raft paper §2): deterministic, and called by one thread
- * at a time. The same commands in the same order must give the same state and the same replies on
- * every replica, so no clock, no random number and nothing else of the machine may decide anything;
- * use {@link CommittedBatch#timeNanos()} for time.
+ * The application state that Raft replicates (Raft paper §2). It is called by one thread at a time.
  *
- * @param <C> a command or query
- * @param <R> a reply
+ * <p>It must be deterministic: the same commands in the same order must produce the same state and
+ * replies on every replica. Do not depend on clocks, random numbers or anything else that is local
+ * to a machine. Use {@link CommittedBatch#timeNanos()} for time.
+ *
+ * @param <C> the command and query type
+ * @param <R> the reply type
  */
 public interface StateMachine<C, R> {
   /**
-   * Applies committed commands, in order: calls {@link CommittedBatch#next()} until it returns
-   * false, and {@link CommittedBatch#reply} exactly once for each.
+   * Applies committed commands in order. Call {@link CommittedBatch#next()} until it returns false,
+   * and {@link CommittedBatch#reply} exactly once for each command.
    *
-   * <p>Outcomes of a batch are told when it has returned. It may take long, but what waits behind
-   * it is refused when it would be out of time; an interrupt flag that it sets is cleared.
+   * <p>Proposers receive their replies after this method returns. It may be slow, but the node then
+   * refuses new requests that would miss their deadline. If it leaves the thread's interrupt flag
+   * set, the flag is cleared.
    *
-   * @param batch valid during the call only
-   * @throws Exception halts this node, and every replica alike, at this index: no entry is skipped
-   *     (docs/guide/state-machine.md says the way out)
+   * @param batch the commands; valid only during this call
+   * @throws Exception to halt this node. Entries are never skipped, so a deterministic failure
+   *     halts every replica at the same index; docs/guide/state-machine.md explains how to recover
    */
   void apply(CommittedBatch<C, R> batch) throws Exception;
 
   /**
-   * Answers a query and changes nothing; called between batches.
+   * Answers a query without modifying the state. Called between batches.
    *
-   * @param query what is asked
-   * @return the answer
-   * @throws Exception ends the read as refused; the node goes on, also after an error other than a
-   *     lack of memory
+   * @param query the query
+   * @return the answer; not null
+   * @throws Exception to refuse this read. The node keeps running, even after an {@code Error},
+   *     unless it ran out of memory
    */
   R query(C query) throws Exception;
 }

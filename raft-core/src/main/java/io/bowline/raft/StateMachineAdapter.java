@@ -12,7 +12,7 @@ import java.io.OutputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The embedder's state machine and codecs, as the runtime asks for them. */
+/** Adapts the application's state machine and codecs to the runtime's {@link Applier} interface. */
 record StateMachineAdapter<C, R>(
     StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> replies) implements Applier {
   @Override
@@ -21,7 +21,7 @@ record StateMachineAdapter<C, R>(
   }
 
   @Override
-  @SuppressWarnings("unchecked") // CommittedBatch.reply takes nothing but an R
+  @SuppressWarnings("unchecked") // CommittedBatch.reply accepts only an R
   public byte[] encodeReply(Object reply) {
     return require(replies.encode((R) reply), "encoded a reply to null");
   }
@@ -41,7 +41,8 @@ record StateMachineAdapter<C, R>(
       public List<StateRecord> stored() throws Exception {
         List<StateRecord> stored = machine.stored();
         if (stored == null) {
-          throw new IllegalStateException("stored returned null: return a list");
+          throw new IllegalStateException(
+              "DurableState.stored returned null. Return an empty list instead");
         }
         return stored;
       }
@@ -53,13 +54,14 @@ record StateMachineAdapter<C, R>(
     };
   }
 
-  /** The machine's snapshots, which are foreign code, too. */
+  /** Adapts a {@link Snapshottable} to the runtime's snapshot interface. */
   private record Source(Snapshottable machine) implements Snapshots {
     @Override
     public Captured capture() throws Exception {
       StateSnapshot taken = machine.snapshot();
       if (taken == null) {
-        throw new IllegalStateException("snapshot returned null: return the state");
+        throw new IllegalStateException(
+            "Snapshottable.snapshot returned null instead of a StateSnapshot");
       }
       return new Captured() {
         @Override
@@ -85,10 +87,10 @@ record StateMachineAdapter<C, R>(
   }
 
   /**
-   * Tries a command's bytes before they are proposed: what no replica could decode would halt every
-   * one of them, for ever. The value is thrown away; replicas apply what they decode from the log.
+   * Checks that a command can be decoded before it is proposed, because an undecodable log entry
+   * would halt every replica permanently. The decoded value is discarded.
    *
-   * @return why it cannot be proposed; null if it can
+   * @return the refusal, or null if the command decodes
    */
   @Nullable Refusal undecodable(Payload command) {
     boolean interrupted = Thread.currentThread().isInterrupted();
@@ -96,22 +98,22 @@ record StateMachineAdapter<C, R>(
       if (commands.decode(command.view()) != null) {
         return null;
       }
-      return new Refusal.Invalid("the codec decodes the command to null");
+      return new Refusal.Invalid("the codec decoded the command to null");
     } catch (Throwable e) {
       requireBearable(e);
-      return new Refusal.Invalid("the codec does not decode the command: " + e);
+      return new Refusal.Invalid("the codec cannot decode the command: " + e);
     } finally {
-      UserCodeGuard.clean(interrupted); // what the codec leaves on the caller's thread
+      UserCodeGuard.clean(interrupted); // clear any interrupt that the codec set
     }
   }
 
-  /** Why a command was not proposed. */
+  /** Returns the refusal for a command that the codec failed to encode. */
   static Refusal encodeThrew(Throwable thrown) {
     requireBearable(thrown);
     return new Refusal.Invalid("the codec threw on encode: " + thrown);
   }
 
-  /** Why a read was not answered: what a query throws is that read's affair alone. */
+  /** Returns the refusal for a query that threw. The failure affects only that read. */
   static Refusal queryThrew(Throwable thrown) {
     requireBearable(thrown);
     return new Refusal.Invalid("the query threw " + thrown);
@@ -130,12 +132,12 @@ record StateMachineAdapter<C, R>(
   R query(C query) throws Exception {
     R answer = stateMachine.query(query);
     if (answer == null) {
-      throw new IllegalStateException("query returned null: answer something");
+      throw new IllegalStateException("StateMachine.query returned null. Answers must not be null");
     }
     return answer;
   }
 
-  /** A codec is foreign code: what it returns is checked, whatever its signature says. */
+  /** Rejects null, because a user's codec may ignore the nullness annotations. */
   private static byte[] require(byte[] bytes, String what) {
     if (bytes == null) {
       throw new IllegalArgumentException("the codec " + what);

@@ -4,23 +4,24 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** The state of a {@link Snapshottable} machine at one index; immutable. */
+/** An immutable view of the state of a {@link Snapshottable} state machine at one log index. */
 @FunctionalInterface
 public interface StateSnapshot extends Closeable {
   /**
-   * Writes all of it. Called once, on a thread that may be held up so that others have the disk,
-   * while the machine goes on.
+   * Writes the entire state. Called once, on a background thread, while the state machine continues
+   * to apply commands. Writes to the stream may block because of the snapshot rate limit.
    *
-   * @param out takes any number of bytes; not valid afterwards, and need not be closed
-   * @throws Exception ends this attempt: nothing of it is left, the log stays as it is, and the
-   *     machine is asked for another snapshot later
+   * @param out accepts any amount of data; valid only during the call, and need not be closed
+   * @throws Exception to abandon this snapshot. The node deletes the partial file, keeps its log
+   *     and takes another snapshot later
    */
   void writeTo(OutputStream out) throws Exception;
 
   /**
-   * It is written, or will not be: lets go of what it holds. Called once; nothing by default.
+   * Releases this view's resources. Called once, after the snapshot has been written or abandoned.
+   * The default does nothing.
    *
-   * @throws IOException is logged
+   * @throws IOException if releasing fails; the exception is logged
    */
   @Override
   default void close() throws IOException {}

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Puts a {@link NodeStatus} together, of what the core knows and what the runtime does. */
+/** Builds a {@link NodeStatus} from the state of the core and the runtime. */
 record StatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftConfig config) {
 
   NodeStatus status() {
@@ -103,9 +103,12 @@ record StatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, Raft
 
   private static Optional<String> trouble(CoreStatus.Condition said) {
     if (said.stateLost()) {
-      return Optional.of("its snapshots are damaged: it waits for the leader's");
+      return Optional.of(
+          "the member's snapshots are corrupt; it is waiting for one from the leader");
     }
-    return said.full() ? Optional.of("its disk is full: it takes no entries") : Optional.empty();
+    return said.full()
+        ? Optional.of("the member's disk is full, so it accepts no entries")
+        : Optional.empty();
   }
 
   private Optional<String> whySilent(Member member, CoreStatus.Replication peer) {
@@ -113,7 +116,9 @@ record StatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, Raft
     return other == null
         ? Optional.ofNullable(runtime.handshakeFailure(member.id()))
         : Optional.of(
-            "another directory, " + other + ", answers under its id: replace brings it in");
+            "another incarnation, "
+                + other
+                + ", is using this member's ID. To admit it, replace the member");
   }
 
   private SnapshotStatus snapshots() {

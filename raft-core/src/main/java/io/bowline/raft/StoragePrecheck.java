@@ -11,13 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of a group as a call to open it finds it, before anything is changed: refuses a call
- * that does not fit the directory's life, and says what was found and what is done.
+ * Inspects a group's storage before anything is modified. It rejects a bootstrap, join or resume
+ * that does not match what is stored, and logs how the storage was opened.
  *
- * @param owner {@code null} if it is empty
+ * @param owner the stored identity, or {@code null} if the storage is empty
  */
 record StoragePrecheck(String place, GroupId group, NodeId self, @Nullable Identity owner) {
-  private static final GuardedLogger LOG = GuardedLogger.of(GroupBuilder.class); // its caller asked
+  // the public class
+  private static final GuardedLogger LOG = GuardedLogger.of(GroupBuilder.class);
 
   static StoragePrecheck at(StorageProvider storage, String place, GroupId group, NodeId self)
       throws RaftException {
@@ -32,20 +33,23 @@ record StoragePrecheck(String place, GroupId group, NodeId self, @Nullable Ident
     return owner == null;
   }
 
-  /** A second bootstrap would forget what the first one's directory has promised. */
+  /**
+   * Rejects a second bootstrap, which would discard the replica's vote and acknowledged entries.
+   */
   void requireEmptyToBootstrap() throws RaftException {
     if (owner != null) {
       boolean joined = owner.past().joined();
       throw new RaftException(
           joined ? Reason.MADE_BY_JOIN : Reason.MADE_BY_BOOTSTRAP,
           holds(owner)
-              + (joined ? ": call join() or resume()" : ": resume it")
+              + (joined ? ". Call join() or resume()" : ". Call resume()")
               + ", or choose an empty directory");
     }
   }
 
   /**
-   * To resume a founder in silence would hide that it is no new node, and perhaps of another group.
+   * Rejects a join on storage that bootstrap created. Resuming it silently would hide that the node
+   * is not new and may belong to a different group.
    */
   void requireNoFounderToJoin() throws RaftException {
     if (owner != null && !owner.past().joined()) {
@@ -61,8 +65,9 @@ record StoragePrecheck(String place, GroupId group, NodeId self, @Nullable Ident
       throw new RaftException(
           Reason.NO_DIRECTORY,
           place
-              + " holds no storage: if it held one, the path is wrong or its disk is not mounted;"
-              + " bootstrap makes one for a new group, join for a group that exists");
+              + " holds no storage. If data is expected, the path is wrong or the disk is"
+              + " not mounted."
+              + " Otherwise use bootstrap for a new group, or join for an existing one");
     }
   }
 
@@ -78,14 +83,14 @@ record StoragePrecheck(String place, GroupId group, NodeId self, @Nullable Ident
         + life(found);
   }
 
-  /** One line for each start. */
+  /** Logs whether the replica was created or resumed. */
   void say(String call, Identity opened) {
     String done =
         owner != null
-            ? "found directory " + opened.incarnation() + ", " + life(owner) + ": resumes it"
-            : "found nothing: made directory "
+            ? "is resuming incarnation " + opened.incarnation() + ", " + life(owner)
+            : "found no data and created incarnation "
                 + opened.incarnation()
-                + (opened.past().joined() ? ", which waits to be added" : " for a new group");
+                + (opened.past().joined() ? ", which is waiting to be added" : " for a new group");
     LOG.about(self, group).info(call + " in " + place + " " + done);
   }
 
@@ -96,15 +101,21 @@ record StoragePrecheck(String place, GroupId group, NodeId self, @Nullable Ident
             : found.before().isEmpty() ? "made by join" : "made by join or renew";
     String state =
         switch (found.founding().state()) {
-          case FRESH, WRITTEN -> "not founded yet";
+          case FRESH, WRITTEN -> "bootstrap not complete";
           case JOINING -> "waiting to be added";
-          case COMPLETE -> "of founding " + found.founding().id();
+          case COMPLETE -> "with bootstrap ID " + found.founding().id();
         };
     List<Identity.Recovered> recoveries = found.past().recoveries();
     if (recoveries.isEmpty()) {
       return made + ", " + state;
     }
     Identity.Recovered last = recoveries.get(recoveries.size() - 1);
-    return made + ", " + state + ", recovered from founding " + last.from() + " at " + last.entry();
+    return made
+        + ", "
+        + state
+        + ", recovered from bootstrap ID "
+        + last.from()
+        + " at "
+        + last.entry();
   }
 }

@@ -1,6 +1,10 @@
 /**
- * What an embedder touches, and nothing else: a host for the process, a node for each group, the
- * state machine to replicate. Uses everything below. Begin with {@code RaftHost}.
+ * The main public API. Start with {@code RaftHost}, which represents this process in a cluster and
+ * opens a {@code RaftNode} for each group. The application supplies the {@code StateMachine} to
+ * replicate.
+ *
+ * <p>The package-private classes adapt this API to the runtime. No other package in this module
+ * depends on this one.
  */
 @NullMarked
 package io.bowline.raft;
