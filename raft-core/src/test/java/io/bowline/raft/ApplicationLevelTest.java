@@ -28,7 +28,10 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What one node knows of the application level after a restart, by each way to its state. */
+/**
+ * Tests that a restarted node recovers the application level from its log, a snapshot or durable
+ * state.
+ */
 class ApplicationLevelTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final Membership ALONE = Membership.of(Member.voter(N1, "local:1"));
@@ -38,7 +41,7 @@ class ApplicationLevelTest {
   private final CrashDisk disk = new CrashDisk();
   private final RaftHost host;
 
-  /** "command at level", of all lives. */
+  /** One "command at level" line for each applied command, across all restarts. */
   private final List<String> applied = new CopyOnWriteArrayList<>();
 
   ApplicationLevelTest() throws RaftException {
@@ -75,7 +78,7 @@ class ApplicationLevelTest {
     }
   }
 
-  /** Its records outlive a node. */
+  /** A state machine whose library records survive a node restart. */
   private final class Durable extends Noting implements DurableState {
     private final Map<String, StateRecord> records = new ConcurrentHashMap<>();
 
@@ -123,7 +126,10 @@ class ApplicationLevelTest {
     OneNode.committed(node.propose(command));
   }
 
-  /** Founded at level 1 and raised between two commands; the index of the raise. */
+  /**
+   * Bootstraps at level 1 and raises the level between two commands. Returns the index of the
+   * raise.
+   */
   private long raised(Noting machine, boolean withSnapshot) throws RaftException {
     try (RaftNode<String, Long> node = group(machine, 1).bootstrap(ALONE)) {
       commit(node, "a");

@@ -18,7 +18,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The arrows between packages, and what the core must not touch (README.md, "The architecture").
+ * Enforces the allowed package dependencies and the purity of the core
+ * (docs/design/architecture.md).
  */
 @AnalyzeClasses(packages = "io.bowline.raft", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
@@ -42,7 +43,7 @@ class ArchitectureTest {
   static final ArchRule snapshotsUseTheDisk =
       mayUse(RAFT + ".storage.snapshot", RAFT + ".disk", RAFT + ".model", RAFT + ".logging");
 
-  /** What a storage promises names the snapshots that it keeps, and no other file. */
+  /** The storage interfaces may refer to snapshot files, but not to a log implementation. */
   @ArchTest
   static final ArchRule storageUsesNoFileOfItsOwn =
       mayUse(RAFT + ".storage", RAFT + ".disk", RAFT + ".model", RAFT + ".storage.snapshot");
@@ -101,12 +102,12 @@ class ArchitectureTest {
           RAFT + ".logging",
           RAFT + ".threads");
 
-  /** The words of a handshake are the transport's. */
+  /** Bootstrap needs the transport package for the handshake message types. */
   @ArchTest
   static final ArchRule foundingUsesModelAndTransport =
       mayUse(RAFT + ".bootstrap", RAFT + ".model", RAFT + ".transport");
 
-  /** What it needs from above it declares itself, and the public face adapts. */
+  /** The runtime declares its own interfaces for user code, and the public API adapts to them. */
   @ArchTest
   static final ArchRule runtimeUsesTheLayersBelow =
       mayUse(
@@ -140,7 +141,7 @@ class ArchitectureTest {
     }
   }
 
-  /** Inputs in, effects out: nothing of the world, no clock, and no random number of its own. */
+  /** The core and bootstrap logic use no I/O, threads, clock or random source of their own. */
   @ArchTest
   static final ArchRule coreAndFoundingArePure =
       noClasses()
@@ -169,9 +170,9 @@ class ArchitectureTest {
           .callMethod(System.class, "currentTimeMillis")
           .orShould()
           .callMethod(Math.class, "random")
-          .because("they are functions of their inputs and of now");
+          .because("their behavior must depend only on their inputs and the time passed to them");
 
-  /** Where nobody says {@code @NullMarked} NullAway looks away in silence. */
+  /** NullAway silently skips any package that lacks {@code @NullMarked}. */
   @ArchTest
   static final ArchRule everyPackageIsNullMarked =
       classes()
@@ -195,7 +196,7 @@ class ArchitectureTest {
                 }
               });
 
-  /** What is behind slf4j is not ours: whoever calls it catches what it throws. */
+  /** The logging backend is user code that may throw, so all logging must go through the guard. */
   @ArchTest
   static final ArchRule onlyTheGuardedLogLogs =
       noClasses()
@@ -217,7 +218,8 @@ class ArchitectureTest {
         .resideInAPackage(from)
         .should()
         .dependOnClassesThat(
-            new com.tngtech.archunit.base.DescribedPredicate<>("are of ours and not in reach") {
+            new com.tngtech.archunit.base.DescribedPredicate<>(
+                "are in a Bowline package that is not allowed here") {
               @Override
               public boolean test(JavaClass used) {
                 return used.getPackageName().startsWith("io.bowline")
@@ -226,7 +228,7 @@ class ArchitectureTest {
             });
   }
 
-  /** The rules look at something. */
+  /** Guards against rules that pass only because they match no classes. */
   @ArchTest
   static void allPackagesAreThere(JavaClasses all) {
     Set<String> packages = new TreeSet<>();

@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A state machine and its codecs, counting commands, each of whose methods a test may bend: what is
- * hung up under a seam's name is run when the seam is passed, until it is taken down.
+ * A state machine and codecs that count commands and let a test inject behavior. A hook registered
+ * under a name, such as {@code "commands.decode"}, runs each time that point is reached until it is
+ * removed.
  */
 final class BentMachine implements StateMachine<String, Long> {
   private final Map<String, Runnable> bends = new ConcurrentHashMap<>();

@@ -10,9 +10,9 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.concurrent.locks.LockSupport;
 
-/** A disk that a test makes full, or whose forces it makes wait or fail. */
+/** A disk that a test can make full, or whose fsync calls it can stall or fail. */
 final class BreakableDisk extends ForwardingDisk {
-  /** What is wrong with it. */
+  /** The fault to inject. */
   enum Fault {
     NONE,
     FULL,

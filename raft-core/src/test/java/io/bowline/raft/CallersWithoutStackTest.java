@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A callback that asks again whenever it is refused calls itself until the stack is full. The node
- * that it asks serves on.
+ * Tests that a node keeps serving when a caller overflows its stack inside an API call. That
+ * happens to callbacks that retry a refused request recursively.
  */
 @Tag("slow")
 class CallersWithoutStackTest {
@@ -34,8 +34,8 @@ class CallersWithoutStackTest {
     }
   }
 
-  /** Calls itself until the stack is full, and then the node from each frame on the way back. */
-  @SuppressWarnings({"FutureReturnValueIgnored", "InfiniteRecursion"}) // both as in the wild
+  /** Recurses until the stack overflows, then calls the node from each frame while unwinding. */
+  @SuppressWarnings({"FutureReturnValueIgnored", "InfiniteRecursion"}) // imitates a buggy caller
   private static void callAtTheEnd(RaftNode<String, Long> node, AtomicInteger left) {
     try {
       callAtTheEnd(node, left);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A group whose members change while it serves, over files and a network in one process. */
+/** Tests membership changes in a running group, with real files and an in-process network. */
 @Timeout(120)
 class ChangingMembersTest {
   private static final NodeId N4 = NodeId.of("n4");
@@ -130,10 +130,10 @@ class ChangingMembersTest {
     String lost = members.follower();
     NodeId id = NodeId.of(lost);
     String address = "local:" + lost.substring(1);
-    members.open(lost, "empty", ThreeMembers.FIRST); // which the others do not know
+    members.open(lost, "empty", ThreeMembers.FIRST); // a new incarnation
     assertThat(members.applied(lost)).isEmpty();
 
-    await().until(() -> seen(id).trouble().orElse("").contains("another directory"));
+    await().until(() -> seen(id).trouble().orElse("").contains("another incarnation"));
     assertThat(members.leader().status().join().mayFail()).hasValue(0);
     assertThat(done(members.leader().admin().replace(id, id, address)).members()).hasSize(3);
     assertThat(seen(id).alive()).isTrue();
@@ -152,7 +152,7 @@ class ChangingMembersTest {
     Membership described = done(admin.describe(N4, 3, List.of("zone-a", "http://n4:80")));
     Membership again = done(admin.describe(N4, 3, List.of("zone-a", "http://n4:80")));
 
-    assertThat(again).as("a wish that is true already").isEqualTo(described);
+    assertThat(again).as("repeating a change has no effect").isEqualTo(described);
     assertThat(described.member(N4))
         .isNotNull()
         .satisfies(

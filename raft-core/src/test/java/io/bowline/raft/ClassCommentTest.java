@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The comment of a class says first what the class is or does. "What leaves for other nodes" is a
- * riddle; "Sends messages to other nodes" is an answer.
+ * Checks that no class comment opens with "What" or "Who". A comment should state what the class is
+ * or does, as in "Sends messages to other nodes".
  */
 class ClassCommentTest {
   private static final String RAFT = "src/main/java/io/bowline/raft";
@@ -35,12 +35,12 @@ class ClassCommentTest {
   private static final Pattern RIDDLE =
       Pattern.compile("[\\s*]*(?:What|Who|Whom|Whose)(?:ever)?\\b.*", Pattern.DOTALL);
 
-  /** The classes in that source whose comment begins so. */
+  /** Returns the classes in the source whose comment starts with a question word. */
   private static List<String> riddles(String source) {
     List<String> riddles = new ArrayList<>();
     Matcher named = CLASS.matcher(source);
     while (named.find()) {
-      String comments = named.group(1); // those of members before it come along
+      String comments = named.group(1); // may include the comments of earlier members
       String own = comments.substring(comments.lastIndexOf("/**") + 1);
       if (RIDDLE.matcher(own).matches()) {
         riddles.add(named.group(2));

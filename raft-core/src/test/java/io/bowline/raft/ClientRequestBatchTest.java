@@ -36,7 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a node does for its clients, and for whom it does nothing (identity 20). */
+/**
+ * Tests how a node handles remote client requests, including the bootstrap ID check (identity 20).
+ */
 class ClientRequestBatchTest {
   private static final GroupId GROUP = GroupId.of("sums");
   private static final FoundingId OTHER = new FoundingId(1, 2);
@@ -106,7 +108,7 @@ class ClientRequestBatchTest {
     Client client = new Client();
     client.ask(new ClientRequest.Greet(1, GROUP, TIMEOUT, founding()), query(2));
     assertThat(client.answer(2)).isInstanceOf(ClientReply.Done.class);
-    client.greetings.tell(GROUP, OTHER); // as if the group had been made anew since
+    client.greetings.tell(GROUP, OTHER); // as if the group had been recreated since the handshake
 
     client.ask(query(3));
 
@@ -129,7 +131,7 @@ class ClientRequestBatchTest {
     }
   }
 
-  /** One byte of a client that nobody could apply halted every replica, for ever. */
+  /** An undecodable command in the log would halt every replica permanently. */
   @Test
   void aCommandThatDoesNotDecodeIsRefusedBeforeItIsAppended() throws Exception {
     Client client = new Client();
@@ -146,7 +148,7 @@ class ClientRequestBatchTest {
     assertThat(node.propose("5").get()).isInstanceOf(Outcome.Committed.class);
   }
 
-  /** The thread is the transport's: it serves other groups, too. */
+  /** The calling thread belongs to the transport and also serves other groups. */
   @Test
   void memoryThatRunsOutInACodecEndsTheNodeAndNotTheThread() throws Exception {
     Client client = new Client();
@@ -211,7 +213,7 @@ class ClientRequestBatchTest {
     assertThat(node.propose("5").get()).isInstanceOf(Outcome.Committed.class);
   }
 
-  /** A client that does not know the key of a session cannot act in its name. */
+  /** A client cannot use a session unless it knows the session key. */
   @Test
   void whoGuessesASessionsIndexMovesNothing() throws Exception {
     RaftSession<String, Long> session =
@@ -244,7 +246,7 @@ class ClientRequestBatchTest {
     return new ClientRequest.Query(id, GROUP, TIMEOUT, bytes("sum"));
   }
 
-  /** Decodes all but one command. */
+  /** A codec that fails to decode the commands "bad" and "huge". */
   private static final class Picky implements Codec<String> {
     @Override
     public byte[] encode(String value) {
@@ -264,7 +266,7 @@ class ClientRequestBatchTest {
     }
   }
 
-  /** One connection. */
+  /** A fake client connection that records its replies. */
   private class Client implements ReplySink {
     final Greetings greetings = new Greetings();
     private final LinkedBlockingQueue<ClientReply> replies = new LinkedBlockingQueue<>();

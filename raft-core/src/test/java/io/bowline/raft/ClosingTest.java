@@ -24,7 +24,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How a node and a host end, whatever they are in the middle of. */
+/**
+ * Tests closing a node or host while work is in progress. Close must return and every future must
+ * complete, even if the state machine or the disk is stuck.
+ */
 class ClosingTest {
   private static final Duration SHORT = Duration.ofMillis(300);
 
@@ -139,7 +142,7 @@ class ClosingTest {
     assertThat(last.lastIndex()).isPositive();
   }
 
-  /** Whose threads have ended with it. */
+  /** The status future must complete although the host's threads have stopped. */
   @Test
   void aNodeOfAClosedHostStillTellsWhatItWas() throws Exception {
     RaftHost host = groups.host(h -> {});
@@ -192,7 +195,7 @@ class ClosingTest {
     assertThat(node.close(Duration.ofSeconds(10))).isTrue();
     assertThat(calls.get(0).orTimeout(20, SECONDS).join()).isNotNull();
     isStill(node);
-    assertThat(calledLate).as("called behind its last call").isFalse();
+    assertThat(calledLate).as("the state machine was called again after close").isFalse();
   }
 
   @Test
@@ -230,7 +233,9 @@ class ClosingTest {
     CompletableFuture<Void> told =
         node.propose("x").thenAccept(o -> fromCallback.complete(host.close(Duration.ofSeconds(5))));
 
-    assertThat(fromApply.orTimeout(20, SECONDS).join()).as("it is inside itself").isFalse();
+    assertThat(fromApply.orTimeout(20, SECONDS).join())
+        .as("close cannot finish while it is called from apply")
+        .isFalse();
     assertThat(fromCallback.orTimeout(20, SECONDS).join()).isTrue();
     told.orTimeout(20, SECONDS).join();
   }

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.function.Consumer;
 
-/** Counts commands; a test bends what it does with one. */
+/** A state machine that counts commands, with test hooks for apply, query and snapshot. */
 final class CountingMachine implements StateMachine<String, Long>, Snapshottable {
   volatile Consumer<String> onApply = command -> {};
   volatile Consumer<String> onQuery = query -> {};

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A state machine in an embedded database: no entry is applied twice or skipped, whoever dies. */
+/**
+ * Tests that a state machine in an embedded database never skips or repeats an entry after a crash.
+ */
 @Timeout(120)
 class DurableStateTest {
   private static final NodeId SELF = NodeId.of("n1");
@@ -85,10 +87,11 @@ class DurableStateTest {
     network.close();
   }
 
-  /** As the files are now, which is what a kill of the process leaves. */
+  /** Copies the files as they are now, which simulates killing the process. */
   private Path copy(Path place, String name) {
     Path to = root.resolve(name);
-    copyTree(place.resolve(STATE), to.resolve(STATE)); // first: the log is never behind it
+    // Copy the state first, so that it is never ahead of the copied log.
+    copyTree(place.resolve(STATE), to.resolve(STATE));
     copyTree(place.resolve("n1"), to.resolve("n1"));
     return to;
   }
@@ -166,11 +169,11 @@ class DurableStateTest {
     for (int i = 0; i < 100; i++) {
       committed(first.node().propose("x".repeat(1_000) + i));
     }
-    // one that the log's growth began may still be written
+    // Retry, because an automatic snapshot may still be in progress.
     await().until(() -> first.node().snapshot().join() instanceof SnapshotOutcome.Taken);
     long sum = first.machine().sum();
     first.close();
-    Files.delete(place.resolve(STATE)); // lost: the newest snapshot stands for it
+    Files.delete(place.resolve(STATE)); // forces a restore from the newest snapshot
 
     List<Path> copies = new ArrayList<>();
     Served second = open(place, false, () -> copies.add(copy(place, "copy" + copies.size())));
@@ -188,7 +191,7 @@ class DurableStateTest {
     }
   }
 
-  /** The log has all entries, but what they would be applied to is no state of any index. */
+  /** The log is complete, but a partly restored state matches no index from which to replay it. */
   @Test
   void nothingIsAppliedToAStateWhoseRestoreWasBrokenOff() throws Exception {
     Path place = root.resolve("a");
@@ -207,7 +210,7 @@ class DurableStateTest {
 
     Served again = begin(torn, false, () -> {});
 
-    await() // some election timeouts: it would have led since long
+    await() // long enough for a healthy node to be elected
         .during(Duration.ofSeconds(2))
         .untilAsserted(
             () ->

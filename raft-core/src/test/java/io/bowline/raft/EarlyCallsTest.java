@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Calls that come while their group is being founded. */
+/** Tests requests that arrive while the group is still bootstrapping. */
 class EarlyCallsTest {
   @Test
   @Timeout(60)
@@ -57,14 +57,14 @@ class EarlyCallsTest {
         List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
         long late = System.nanoTime() + SECONDS.toNanos(20);
         while (!node.isLeader()) {
-          assertThat(System.nanoTime()).as("group %d is not led", i).isLessThan(late);
+          assertThat(System.nanoTime()).as("group %d elects a leader in time", i).isLessThan(late);
           calls.add(node.propose("x"));
           calls.add(node.read("x"));
         }
 
         for (CompletableFuture<Outcome<Long>> call : calls) {
           assertThat(call.handle((o, e) -> o).completeOnTimeout(null, 8, SECONDS).join())
-              .as("of group %d, in time", i)
+              .as("a request to group %d completes in time", i)
               .isNotNull();
         }
         node.close();

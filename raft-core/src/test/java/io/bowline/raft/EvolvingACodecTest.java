@@ -34,7 +34,7 @@ class EvolvingACodecTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
 
-  /** The first version: it throws at what it does not know, and its node halts. */
+  /** The old version's codec. It throws on a newer command, which would halt its node. */
   private static final Codec<Add> FIRST_CODEC =
       Codec.of(
           Stock::encode,
@@ -54,7 +54,7 @@ class EvolvingACodecTest {
     network.close();
   }
 
-  /** Ends the process that runs there, if one does. */
+  /** Stops the node if it is running, and returns a builder for the old application version. */
   private GroupBuilder<Add, Long> first(NodeId id) throws RaftException {
     if (hosts.containsKey(id)) {
       Objects.requireNonNull(hosts.remove(id)).close();
@@ -87,7 +87,7 @@ class EvolvingACodecTest {
     soon().until(() -> OneNode.outcome(node.read(new Add("", 1))) instanceof Outcome.Committed);
   }
 
-  /** The replies, one for each command that it took. */
+  /** Adds the items and returns one reply for each command that was needed. */
   private static List<Long> add(RaftNode<Add, Long> node, String item, int count) {
     return Stock.commandsFor(node, item, count).stream()
         .map(add -> OneNode.committed(node.propose(add)))

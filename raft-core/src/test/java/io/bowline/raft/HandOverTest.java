@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A transfer, and the close of a leader, in a group that runs on threads. */
+/** Tests explicit leadership transfers and the transfer on leader shutdown, using real threads. */
 class HandOverTest extends ThreeHostsUnderTest {
 
   private static List<CompletableFuture<Outcome<Long>>> propose(RaftNode<String, Long> at) {
@@ -72,7 +72,9 @@ class HandOverTest extends ThreeHostsUnderTest {
 
     hosts.close(old);
 
-    assertThat(ThreeHosts.IDS).as("without any waiting").anyMatch(id -> hosts.node(id).isLeader());
+    assertThat(ThreeHosts.IDS)
+        .as("a successor is elected by the time close returns")
+        .anyMatch(id -> hosts.node(id).isLeader());
     assertThat(calls).noneMatch(call -> end(call) instanceof Outcome.Unknown);
     await().untilAsserted(() -> assertThat(hosts.events(old)).endsWith("does not serve", "lost"));
     assertThat(end(hosts.node(old).admin().transfer()))

@@ -16,14 +16,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * After how long whole nodes say that they do not serve, trouble by trouble, as leader and as
- * follower, and that they say it when it is over: the bounds of docs/operations/health.md.
+ * Tests that leaders and followers report each kind of failure within the time given in
+ * docs/operations/health.md, and that they report recovery.
  */
 @Timeout(60)
 class HealthShownTest {
   private static final long T = ThreeHosts.ELECTION_TIMEOUT.toMillis();
 
-  /** What threads that wait for a processor take beyond a bound. */
+  /** Extra milliseconds allowed for thread scheduling delays. */
   private static final long SLACK = 1_000;
 
   @TempDir Path directory;
@@ -70,12 +70,12 @@ class HealthShownTest {
 
   private void shows(NodeId id, String trouble, long bound) {
     long millis = awaitServing(id, false, bound + SLACK);
-    System.out.println(trouble + " shows after " + millis + " ms, the bound is " + bound);
+    System.out.println(trouble + " was reported after " + millis + " ms (limit " + bound + " ms)");
   }
 
   private void isOver(NodeId id, String trouble) {
     long millis = awaitServing(id, true, 4 * T + SLACK);
-    System.out.println(trouble + " is over after " + millis + " ms");
+    System.out.println(trouble + " cleared after " + millis + " ms");
   }
 
   private static NodeId who(ThreeHosts three, boolean leads) {
@@ -151,7 +151,7 @@ class HealthShownTest {
     try (ThreeHosts three = open()) {
       NodeId id = who(three, leads);
       disk(id).fault = BreakableDisk.Fault.FULL;
-      three.commit("x".repeat(45_000)); // the segment after the next has no room
+      three.commit("x".repeat(45_000)); // triggers allocation of a new segment, which fails
 
       shows(id, "disk_full", T);
       disk(id).fault = BreakableDisk.Fault.NONE;
@@ -167,7 +167,7 @@ class HealthShownTest {
       disk(id).fault = BreakableDisk.Fault.FAILS;
       var unused = three.node(three.leader()).propose("x");
 
-      shows(id, "ended, by its log", 0);
+      shows(id, "halt on log failure", 0);
       await()
           .untilAsserted(
               () -> assertThat(three.events(id)).anyMatch(e -> e.startsWith("halted: ")));
@@ -182,7 +182,7 @@ class HealthShownTest {
       three.machine(id).bend("StateMachine.apply", HealthShownTest::fail);
       var unused = three.node(three.leader()).propose("x");
 
-      shows(id, "ended, by apply", 0);
+      shows(id, "halt on apply failure", 0);
       assertThat(three.events(id)).anyMatch(e -> e.contains("a bug of the machine"));
     }
   }
@@ -198,7 +198,7 @@ class HealthShownTest {
       NodeId id = who(three, leads);
       three.close(id);
 
-      shows(id, "ended, by its owner", 0);
+      shows(id, "close", 0);
     }
   }
 

@@ -54,7 +54,7 @@ class InitialMembersValidatorTest {
             InitialMembersValidator.problems(
                 new Membership(members, GroupSettings.defaults()), id(1)))
         .hasSize(4)
-        .anyMatch(p -> p.contains("'n2' and 'n3' have one address, 'a:1'"))
+        .anyMatch(p -> p.contains("'n2' and 'n3' have the same address, 'a:1'"))
         .anyMatch(p -> p.contains("does not name this node, 'n1'"))
         .anyMatch(p -> p.contains("LEARNER"))
         .anyMatch(p -> p.contains("has an incarnation"));

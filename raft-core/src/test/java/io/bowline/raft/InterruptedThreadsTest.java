@@ -14,8 +14,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Java closes a channel for all when a thread comes to it interrupted. Replicas that read their
- * files for each entry stay whole whatever the embedder's code does to the threads that it gets.
+ * Tests that interrupts set by user code never close the log. Java closes a file channel for all
+ * threads when an interrupted thread uses it. The entry cache is disabled, so every entry is read
+ * from the files.
  */
 @Timeout(60)
 class InterruptedThreadsTest {
@@ -51,7 +52,7 @@ class InterruptedThreadsTest {
       bend(machine);
       three.open(restarted, machine);
       three.commit("x");
-      interrupt(); // a caller that comes interrupted
+      interrupt(); // the caller's own thread is interrupted too
       CompletableFuture<Outcome<Long>> call = three.node(three.leader()).propose("x");
       Thread.interrupted();
 

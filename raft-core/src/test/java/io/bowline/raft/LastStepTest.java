@@ -20,14 +20,17 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of that which waits when the raft stage throws. */
+/** Tests what happens to queued requests when the Raft stage throws. */
 class LastStepTest {
   @TempDir Path directory;
   private final CountDownLatch release = new CountDownLatch(1);
   private volatile boolean held;
   private volatile boolean breaks;
 
-  /** Holds the raft stage, so that all that waits is one turn, and breaks in the middle of it. */
+  /**
+   * Pauses the Raft stage so that requests queue up for one loop iteration, then throws during that
+   * iteration.
+   */
   private final class Breaking extends ForwardingEnvironment {
     Breaking(NodeEnvironment real) {
       super(real);
@@ -80,7 +83,7 @@ class LastStepTest {
                           .proposalTimeout(Duration.ofSeconds(1))
                           .build())
                   .bootstrap(ALONE));
-      Awaitility.await() // the deadline of what was proposed is over: the next one needs a timer
+      Awaitility.await() // let the last deadline timer expire, so a new one is needed
           .pollDelay(Duration.ofMillis(1_200))
           .until(node::isLeader);
       held = true;
@@ -89,7 +92,7 @@ class LastStepTest {
       breaks = true;
       release.countDown();
 
-      assertThat(outcome(appended)) // by whether it had its index when the timer was wanted
+      assertThat(outcome(appended)) // unknown if it was appended before the failure
           .isInstanceOfAny(Outcome.Unknown.class, Outcome.NotCommitted.class);
       assertThat(outcome(taken)).isInstanceOf(Outcome.NotCommitted.class);
       assertThat(outcome(node.propose("y"))).isInstanceOf(Outcome.NotCommitted.class);

@@ -14,7 +14,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node says of its life, to somebody whose log prints the message alone. */
+/**
+ * Tests a node's lifecycle log messages, as printed by a log pattern that omits key-value pairs.
+ */
 class LogLinesTest {
   @TempDir Path directory;
   private final Logged log = new Logged();

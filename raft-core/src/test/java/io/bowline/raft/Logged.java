@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
-/**
- * The messages of the library while it is open, as a pattern of {@code %level %msg} prints them.
- */
+/** Captures the library's log messages, formatted as {@code %level %msg}, until it is closed. */
 final class Logged implements AutoCloseable {
   static {
     readLogback();
@@ -28,14 +26,14 @@ final class Logged implements AutoCloseable {
     logger.addAppender(appender);
   }
 
-  /** The library is a module, and requires no binding of slf4j. */
+  /** Lets the test read Logback, which the library's module descriptor does not require. */
   private static void readLogback() {
     ModuleLayer.boot().modules().stream()
         .filter(module -> module.getName().startsWith("ch.qos.logback"))
         .forEach(Logged.class.getModule()::addReads);
   }
 
-  /** Those that hold that text. */
+  /** Returns the captured lines that contain the text. */
   List<String> lines(String text) {
     return events.stream()
         .map(event -> event.getLevel() + " " + event.getFormattedMessage())
@@ -43,7 +41,7 @@ final class Logged implements AutoCloseable {
         .toList();
   }
 
-  /** The first one that does, when it has come. */
+  /** Waits for a line that contains the text, and returns the first one. */
   String awaited(String text) {
     return await()
         .atMost(Duration.ofSeconds(30))

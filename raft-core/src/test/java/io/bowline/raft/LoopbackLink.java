@@ -9,7 +9,7 @@ import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
 import org.jspecify.annotations.Nullable;
 
-/** One end of a connection of a {@link LoopbackNetwork}, which carries one group. */
+/** One end of a {@link LoopbackNetwork} connection. Each connection carries a single group. */
 final class LoopbackLink implements GroupLink {
   private final GroupId group;
   private final LoopbackNetwork.Endpoint here;
@@ -33,7 +33,7 @@ final class LoopbackLink implements GroupLink {
     this.forEntries = forEntries;
   }
 
-  /** Makes both ends; the dialler's is returned. */
+  /** Creates both ends of a connection and returns the initiator's end. */
   static LoopbackLink dial(
       GroupId group,
       LoopbackNetwork.Endpoint from,
@@ -55,7 +55,7 @@ final class LoopbackLink implements GroupLink {
   LoopbackLink far() {
     LoopbackLink other = far;
     if (other == null) {
-      throw new IllegalStateException("half a connection");
+      throw new IllegalStateException("the link has no remote end");
     }
     return other;
   }

@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hosts in one process, joined by a thread for each receiver; a node can be cut off. Each address
- * is one endpoint, whatever node listens there.
+ * An in-process network for tests that can isolate nodes. Each address is an endpoint with its own
+ * delivery thread, and any node may listen at any address.
  */
 final class LoopbackNetwork implements AutoCloseable {
   private static final long ASK_AGAIN_MILLIS = 100;
@@ -37,7 +37,7 @@ final class LoopbackNetwork implements AutoCloseable {
     isolated.add(node);
   }
 
-  /** Ends the isolation; all connections are made anew. */
+  /** Ends all isolation and reopens every connection. */
   void heal() {
     isolated.clear();
     endpoints.values().forEach(Endpoint::hangUp);
@@ -57,7 +57,7 @@ final class LoopbackNetwork implements AutoCloseable {
     endpoints.values().forEach(Endpoint::close);
   }
 
-  /** What one host has of the network. */
+  /** The transport of one host. */
   final class Endpoint implements Transport {
     private record Route(GroupId group, Peer peer, boolean dialled, boolean forEntries) {}
 
@@ -125,7 +125,9 @@ final class LoopbackNetwork implements AutoCloseable {
       connect();
     }
 
-    /** Two connections to each peer that serves the group too, unless they are there. */
+    /**
+     * Opens any missing control and entry connections to the peers that have the same group open.
+     */
     private synchronized void connect() {
       for (GroupId group : open) {
         for (Map.Entry<NodeId, List<String>> peer :
@@ -195,7 +197,7 @@ final class LoopbackNetwork implements AutoCloseable {
       }
     }
 
-    /** Both ends of a connection are gone. */
+    /** Closes both ends of a connection. */
     private void end(LoopbackLink link) {
       drop(link);
       link.there().drop(link.far());

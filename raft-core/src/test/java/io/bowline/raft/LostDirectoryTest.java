@@ -23,12 +23,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whole nodes whose directories are late, lost, or taken from a backup: nothing is told twice. */
+/**
+ * Tests that no acknowledged write is lost when members start late, lose their disks or are
+ * restored from a copy.
+ */
 @Tag("long")
 class LostDirectoryTest {
   private static final ThreeMembers.Opening EITHER = group -> group.bootstrapOrResume(LIST);
 
-  /** Three times the longest patience of a follower. */
+  /** Three times the longest randomized election timeout. */
   private static final Duration LONG = Duration.ofMillis(900);
 
   @TempDir Path root;
@@ -44,7 +47,7 @@ class LostDirectoryTest {
     members.close();
   }
 
-  /** Nobody leads, and nobody will. */
+  /** Asserts that none of the nodes becomes leader for several election timeouts. */
   private void isSilent(String... ids) {
     await()
         .during(LONG)
@@ -78,7 +81,7 @@ class LostDirectoryTest {
     assertThat(committed(members.leader().propose("x"))).isEqualTo(1);
   }
 
-  /** The leader may be lost as soon as anything was acknowledged: both others have its entries. */
+  /** The group must survive the loss of its leader as soon as it has acknowledged a write. */
   @Test
   void whoeverIsLostRightAfterTheFoundingTheOthersGoOn() throws Exception {
     members.openAll(FIRST);
@@ -91,7 +94,8 @@ class LostDirectoryTest {
   }
 
   /**
-   * n2' and n3 were a majority once; the entries that n1 and n2 had acknowledged were not there.
+   * The wiped n2 and the stale n3 must not form a majority: both lack an entry that n1 and n2
+   * committed.
    */
   @Test
   void anEmptiedVoterAndOneThatWasAwayElectNobody() throws Exception {
@@ -126,11 +130,14 @@ class LostDirectoryTest {
     members.open("n3", "n3-emptied", EITHER);
 
     isSilent("n1", "n2", "n3");
-    members.open("n2", LATER); // the disk was only unplugged
+    members.open("n2", LATER); // the original disk is back
     assertThat(committed(members.leader().propose("after"))).isEqualTo(2);
   }
 
-  /** Started once the copy has the counter of the start that it forgot, later a higher one. */
+  /**
+   * After one start, the copy has the same boot counter as the original; after more, it has a
+   * higher one.
+   */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 10})
   void aCopyThatForgotWhatItPromisedCountsForNothing(int starts) throws Exception {
@@ -147,7 +154,7 @@ class LostDirectoryTest {
     await().until(() -> members.node(copied).leader() != null);
     members.close(away);
     committed(members.leader().propose("precious"));
-    members.closeAll(); // who remembers its start starts anew as well
+    members.closeAll(); // peers must remember the boot ID across their own restarts
 
     members.network().isolate(NodeId.of(copied));
     for (int start = 1; start < starts; start++) {

@@ -21,7 +21,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
-/** A group of one in memory, with a machine that can be bent; it leads when this is made. */
+/**
+ * A single-node group with a {@link BentMachine}, stored in memory by default. The node is leader
+ * when the constructor returns.
+ */
 final class OneNode implements AutoCloseable {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final List<String> halted = new CopyOnWriteArrayList<>();
@@ -33,7 +36,7 @@ final class OneNode implements AutoCloseable {
     this(config, builder -> builder.storage(Fixture.on(new CrashDisk())), host -> {});
   }
 
-  /** Over files, on that disk. */
+  /** Stores the log in files on the given disk. */
   OneNode(RaftConfig config, Path directory, Disk disk) throws Exception {
     this(config, builder -> builder.directory(directory), host -> host.disk(disk));
   }
@@ -70,7 +73,8 @@ final class OneNode implements AutoCloseable {
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(5))
         .until(() -> outcome(node.propose("first")) instanceof Outcome.Committed);
-    node.status().orTimeout(20, SECONDS).join(); // told behind it: it counts no more
+    // This completes after the proposal's callback, so the proposal no longer counts as pending.
+    node.status().orTimeout(20, SECONDS).join();
   }
 
   static RaftConfig.Builder config() {

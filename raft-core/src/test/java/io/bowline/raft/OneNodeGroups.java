@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Hosts with groups of one node, over files: enough to meet the code of an embedder. */
+/**
+ * Creates hosts with single-node groups on real files, for tests of how the library calls user
+ * code.
+ */
 final class OneNodeGroups implements AutoCloseable {
   static final Membership ALONE = Membership.of(Member.voter(NodeId.of("n1"), "local:1"));
   static final RaftConfig CONFIG =
@@ -28,7 +31,7 @@ final class OneNodeGroups implements AutoCloseable {
           .proposalTimeout(Duration.ofSeconds(3))
           .build();
 
-  /** For who waits for many elections and measures no time. */
+  /** Short timeouts, for tests that wait for many elections and do not measure time. */
   static final RaftConfig QUICK =
       RaftConfig.builder()
           .heartbeatInterval(Duration.ofMillis(10))
@@ -64,7 +67,7 @@ final class OneNodeGroups implements AutoCloseable {
         .directory(directory.resolve(id));
   }
 
-  /** Opened, elected, and with one command applied. */
+  /** Waits until the node is leader and has applied one command. */
   static RaftNode<String, Long> served(RaftNode<String, Long> node) {
     await()
         .atMost(Duration.ofSeconds(20))

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What bad input gets: a typed error that names the field, the value and the way out. */
+/**
+ * Tests that invalid input produces a typed error that names the field, the value and the remedy.
+ */
 class OpeningErrorsTest {
   private static final Membership ALONE = Membership.of(Member.voter(NodeId.of("n1"), "local:1"));
 
@@ -84,7 +86,7 @@ class OpeningErrorsTest {
 
     assertThatThrownBy(() -> group().directory(directory.resolve("a")).bootstrap(others))
         .isInstanceOf(ConfigException.class)
-        .hasMessageContaining("the list [n2] does not name this node, 'n1'");
+        .hasMessageContaining("the member list [n2] does not name this node, 'n1'");
   }
 
   @Test
@@ -106,12 +108,13 @@ class OpeningErrorsTest {
             problems ->
                 assertThat(problems.problems())
                     .containsExactly(
-                        "members 'n1' and 'n2' have one address, 'host:1': give each node its own",
-                        "address 'http://host:1' of 'n3' is no host:port: a URL or a space in it is"
-                            + " refused",
-                        "address 'host' of 'n4' names no port: write host:port",
-                        "member 'n5' is a LEARNER: a group is founded by voters only; add others"
-                            + " when it runs",
+                        "members 'n1' and 'n2' have the same address, 'host:1'. "
+                            + "Give each node its own",
+                        "address 'http://host:1' of 'n3' must be host:port, not a "
+                            + "URL, and must not contain spaces",
+                        "address 'host' of 'n4' has no port. Use host:port",
+                        "member 'n5' is a LEARNER, but initial members must be "
+                            + "voters. Add it after bootstrap",
                         "sessionLifetime=PT-0.000000001S is not within PT1S to PT8760H",
                         "maxSessions=0 is not within 1 to 1000000",
                         "maxRepliesPerSession=0 is not within 1 to 1048576",
@@ -121,7 +124,7 @@ class OpeningErrorsTest {
   }
 
   @Test
-  @SuppressWarnings("NullAway") // the point of it
+  @SuppressWarnings("NullAway") // passes null on purpose
   void whatIsNullIsNamed() {
     assertThatThrownBy(() -> ClusterId.of(null)).hasMessage("cluster id is null: give it a name");
     assertThatThrownBy(() -> host.group(GroupId.of("sums"), null).bootstrap(ALONE))
@@ -214,7 +217,7 @@ class OpeningErrorsTest {
             Outcome.Committed.class, done -> assertThat(done.reply()).isEqualTo(3L));
   }
 
-  /** Refuses one command, as foreign code may. */
+  /** A codec that fails to encode the command "bad". */
   private static final class Picky implements Codec<String> {
     @Override
     public byte[] encode(String value) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each call that opens a group, on a directory that another one has made. */
+/** Tests bootstrap, join and resume on directories that were created in each possible way. */
 class OtherLivesTest {
   private static final Opening EITHER = group -> group.bootstrapOrResume(ThreeMembers.LIST);
 
@@ -55,12 +55,15 @@ class OtherLivesTest {
   void aFounderIsResumedAndNeitherBootstrappedNorJoined() throws Exception {
     Identity made = after(ThreeMembers.FIRST);
 
-    isRefused(ThreeMembers.FIRST, Reason.MADE_BY_BOOTSTRAP, "made by bootstrap, not founded yet");
+    isRefused(
+        ThreeMembers.FIRST, Reason.MADE_BY_BOOTSTRAP, "made by bootstrap, bootstrap not complete");
     isRefused(GroupBuilder::join, Reason.MADE_BY_BOOTSTRAP, "tools renew");
 
     Identity resumed = after(EITHER);
     assertThat(resumed.incarnation()).isEqualTo(made.incarnation());
-    assertThat(resumed.startCounter()).as("a refusal is no start").isEqualTo(2);
+    assertThat(resumed.startCounter())
+        .as("a refused open does not increment the boot counter")
+        .isEqualTo(2);
   }
 
   @Test

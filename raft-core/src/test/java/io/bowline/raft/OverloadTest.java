@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a node has taken on is bounded until it is applied and told, and every call ends in time.
+ * Tests that accepted requests count against the node's limits until their outcome is delivered,
+ * and that every request completes by its deadline.
  */
 @Timeout(60)
 class OverloadTest {
@@ -168,7 +169,8 @@ class OverloadTest {
     RaftConfig config =
         config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(40).build();
     try (OneNode one = new OneNode(config)) {
-      CountDownLatch chained = new CountDownLatch(1); // or this thread would run what it chains
+      // Apply waits until the callbacks are attached; otherwise this thread would run them.
+      CountDownLatch chained = new CountDownLatch(1);
       one.machine.bend("StateMachine.apply", () -> assertThat(waited(chained)).isTrue());
       List<CompletableFuture<Void>> calls =
           times(40, () -> one.node.propose("x").thenRun(this::block));
@@ -187,7 +189,7 @@ class OverloadTest {
     try (OneNode one = new OneNode(config().build())) {
       one.machine.bend("apply stop", this::block);
       CompletableFuture<Outcome<Long>> applying = one.node.propose("stop");
-      reached.await(); // or the read might be answered before it
+      reached.await(); // otherwise the read could finish before apply blocks
       CompletableFuture<Outcome<Long>> waiting = one.node.propose("x");
       CompletableFuture<Outcome<Long>> read = one.node.read("q");
 

@@ -15,13 +15,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A stage that has nothing to do is not woken: each wake-up costs a call its latency. */
+/** Tests that the Raft stage is not woken needlessly, because each wakeup adds latency. */
 class QuietStagesTest {
   private static final int WRITES = 200;
 
   @TempDir Path directory;
 
-  /** Counts the turns of the raft stage, none of which is borrowed. */
+  /**
+   * Counts tasks submitted to the Raft stage, and prevents the stage from running inline on other
+   * threads.
+   */
   private static final class Counting extends ForwardingEnvironment {
     final AtomicInteger turns = new AtomicInteger();
 
@@ -64,7 +67,7 @@ class QuietStagesTest {
       long heartbeats = (System.nanoTime() - began) / 20_000_000;
 
       assertThat(counting.turns.get() - before)
-          .as("the proposal and its force, beside timers")
+          .as("one wakeup for each proposal and one for its fsync, plus timers")
           .isBetween(2 * WRITES, 2 * WRITES + WRITES / 10 + (int) heartbeats);
     }
     real.close();

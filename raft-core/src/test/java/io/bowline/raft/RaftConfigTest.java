@@ -30,8 +30,9 @@ class RaftConfigTest {
             e ->
                 assertThat(e.problems())
                     .containsExactly(
-                        "electionTimeout=PT0.02S is under 3 heartbeats of PT0.05S: a lost packet"
-                            + " starts an election; use PT0.15S",
+                        "electionTimeout=PT0.02S is less than 3 heartbeat intervals"
+                            + " of PT0.05S, so one lost packet could start an election. "
+                            + "Use at least PT0.15S",
                         "maxCommandBytes=0 is not within 1 to 67108800",
                         "maxWaitingReads=-1 is not within 1 to 16777216"))
         .hasMessageStartingWith("3 problems in RaftConfig: ");
@@ -42,11 +43,11 @@ class RaftConfigTest {
     assertThatThrownBy(
             () -> RaftConfig.builder().maxInflightBytes(8 << 10).maxBatchBytes(16 << 10).build())
         .isInstanceOf(ConfigException.class)
-        .hasMessageContaining("maxInflightBytes=8192 is under maxBatchBytes=16384");
+        .hasMessageContaining("maxInflightBytes=8192 is less than maxBatchBytes=16384");
   }
 
   @Test
-  @SuppressWarnings("NullAway") // what an embedder without its checks may hand in
+  @SuppressWarnings("NullAway") // passes null on purpose
   void aDurationThatIsNullIsAProblemLikeAnyOther() {
     RaftConfig.Builder builder =
         RaftConfig.builder().heartbeatInterval(null).electionTimeout(null).proposalTimeout(null);

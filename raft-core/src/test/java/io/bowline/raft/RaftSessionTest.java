@@ -12,7 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a session says of one command whose attempts overlap. */
+/** Tests the outcome that a session reports when attempts of the same command overlap. */
 class RaftSessionTest {
   @Test
   @Timeout(60)
@@ -35,7 +35,8 @@ class RaftSessionTest {
             }
           });
       CompletableFuture<Outcome<Long>> first = session.propose(sequence, "pay");
-      while (!inside.await(20, MILLISECONDS)) { // until its waiter has returned the opening counts
+      // Retry: openSession counts against the limit of one proposal until its callback returns.
+      while (!inside.await(20, MILLISECONDS)) {
         if (first.isDone() && first.join() instanceof Outcome.NotCommitted) {
           first = session.propose(sequence, "pay");
         }
@@ -50,7 +51,8 @@ class RaftSessionTest {
       release.countDown();
       long applied = committed(first);
       Outcome<Long> again = outcome(session.propose(sequence, "pay"));
-      while (!(again instanceof Outcome.Committed)) { // the first may still count, as above
+      // The first attempt may still count against the limit.
+      while (!(again instanceof Outcome.Committed)) {
         again = outcome(session.propose(sequence, "pay"));
       }
       assertThat(again)

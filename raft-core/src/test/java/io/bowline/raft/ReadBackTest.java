@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entries that a slow follower needs are read back from the file; one such read may throw. */
+/** Tests failures while the leader reads entries from disk for a lagging follower. */
 class ReadBackTest {
   @TempDir Path root;
   private final AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
@@ -45,7 +45,7 @@ class ReadBackTest {
     members.close();
   }
 
-  /** Throws once in the background. */
+  /** A disk that fails one read on a background thread. */
   private final class ThrowingDisk extends ForwardingDisk {
     ThrowingDisk() {
       super(new FileDisk());
@@ -70,7 +70,10 @@ class ReadBackTest {
     }
   }
 
-  /** A follower that has missed more than memory keeps. */
+  /**
+   * Makes a follower miss entries that are not cached, arms the read failure, and returns the
+   * follower's ID.
+   */
   private String leavesOneBehind(Throwable once) {
     String behind = members.follower();
     members.network().isolate(NodeId.of(behind));
@@ -89,7 +92,7 @@ class ReadBackTest {
 
     await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(behind).size() >= 20);
 
-    assertThat(thrown.get()).as("it was thrown").isNull();
+    assertThat(thrown.get()).as("the failure was injected").isNull();
     assertThat(members.halted).isEmpty();
   }
 

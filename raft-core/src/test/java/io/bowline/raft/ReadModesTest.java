@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Each read mode and the watch, at the nodes of a group that runs on threads. */
+/** Tests each read mode and {@link RaftNode#watch} in a three-node group on real threads. */
 class ReadModesTest extends ThreeHostsUnderTest {
 
   private Committed<Long> write() {
@@ -72,7 +72,7 @@ class ReadModesTest extends ThreeHostsUnderTest {
     assertThat(answer(node.read("", ReadMode.atLeast(before)))).isEqualTo(before.reply());
     assertThat(answer(node.read("", ReadMode.atMostOld(Duration.ofHours(1)))))
         .isEqualTo(before.reply());
-    assertThat(ahead).as("it holds up no other read").isNotDone();
+    assertThat(ahead).as("the waiting read did not block the later reads").isNotDone();
     assertThat(refusal(node.read("", ReadMode.anyMember())))
         .isInstanceOf(Refusal.Unconfirmed.class);
     assertThat(refusal(node.read("", ReadMode.atMostOld(ThreeHosts.ELECTION_TIMEOUT.dividedBy(2)))))

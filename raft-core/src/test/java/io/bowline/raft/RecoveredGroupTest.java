@@ -37,7 +37,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Groups that go on after recover and renew, of machines with stores of their own. */
+/**
+ * Tests groups with durable state machines after the {@code recover} and {@code renew} operations.
+ */
 @Timeout(120)
 class RecoveredGroupTest {
   private static final List<String> ALL = List.of("n1", "n2", "n3");
@@ -53,7 +55,7 @@ class RecoveredGroupTest {
     return await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(10));
   }
 
-  /** On the directory and the store of those names. */
+  /** Opens a node with the named Raft directory and state machine database. */
   private void open(String id, String directory, String store, Opening opening)
       throws RaftException {
     StoredMachine machine = new StoredMachine(root.resolve(store + ".mv"), () -> {});
@@ -121,7 +123,7 @@ class RecoveredGroupTest {
                     .isInstanceOf(MembershipOutcome.Done.class));
   }
 
-  /** What all that are open have come to. */
+  /** Waits until all open nodes have the same state, and returns its checksum. */
   private long agreed() {
     commit("last");
     return soon()

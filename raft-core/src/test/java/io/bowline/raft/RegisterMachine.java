@@ -1,6 +1,9 @@
 package io.bowline.raft;
 
-/** Adds up what it is given; the reply is the sum so far. "boom" throws. */
+/**
+ * Sums its numeric commands and replies with the total. The command "boom" throws, and "silent"
+ * gets no reply.
+ */
 final class RegisterMachine implements StateMachine<String, Long> {
   private long sum;
 

@@ -34,9 +34,10 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Each place where the embedder's code is called on the way of a call, by what that code does
- * there: the damage is that one call's, or, of apply and of a lack of memory, this node's with its
- * true reason. A method that {@link StateMachine} or {@link Codec} gets has no row, and fails here.
+ * Injects each kind of failure into the state machine, the codecs and callbacks. A failure must
+ * affect only its own request, except that a failed apply or an out-of-memory error may halt the
+ * node with the real cause. Every method of {@link StateMachine} and {@link Codec} must have a row
+ * in the table of expected results.
  */
 @Timeout(60)
 class SeamApplyTest {
@@ -48,25 +49,28 @@ class SeamApplyTest {
     INTERRUPTS
   }
 
-  /** What becomes of the call that met it; whatever it is, the node then answers the next ones. */
+  /**
+   * The result of the request that hits the failure. Unless the node halts, later requests must
+   * succeed.
+   */
   enum End {
-    /** The caller's own thread got what the codec threw. */
+    /** The codec's error propagates to the caller. */
     THROWN,
     COMMITTED,
-    /** Certainly without effect: {@link Refusal.Invalid}. */
+    /** The request is refused with {@link Refusal.Invalid} and has no effect. */
     INVALID,
     UNKNOWN,
-    /** Ended by its deadline. */
+    /** The request times out at its deadline. */
     IN_TIME,
-    /** It has not returned to its caller, whose thread it blocks. */
+    /** The caller stays blocked. */
     CALLER_WAITS,
-    /** The node halts and says why. */
+    /** The node halts and reports the cause. */
     HALTED
   }
 
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-  /** For rows that are waited for as long as it takes to see that nothing comes. */
+  /** Used where the test must wait out the timeout to confirm that no outcome arrives. */
   private static final Duration SHORT_TIMEOUT = Duration.ofMillis(400);
 
   static final Map<String, Map<Act, End>> TABLE = new LinkedHashMap<>();
@@ -111,7 +115,9 @@ class SeamApplyTest {
     assertThat(TABLE.keySet()).containsExactlyInAnyOrderElementsOf(seams);
   }
 
-  /** Nobody else leads a group of one, so it need not wait for a leader. */
+  /**
+   * Uses a short election timeout, which is safe because a single node has no competing candidates.
+   */
   private static RaftConfig quick(Duration timeout) {
     return OneNode.config()
         .heartbeatInterval(Duration.ofMillis(10))
@@ -153,7 +159,7 @@ class SeamApplyTest {
       }
       assertThat(end(call, timeout.multipliedBy(3))).isEqualTo(halts ? haltedEnd(seam) : end);
       if (end == End.CALLER_WAITS && !seam.equals("replies.decode")) {
-        one.machine.mend(seam); // one caller waits, and others do not
+        one.machine.mend(seam); // the blocked caller must not block other callers
         await().until(() -> outcome(one.node.propose("other")) instanceof Outcome.Committed);
       }
       release.countDown();
@@ -165,7 +171,7 @@ class SeamApplyTest {
     }
   }
 
-  /** Whether it had an effect nobody can say; of a read one can: it was not answered. */
+  /** After a halt, a proposal's outcome is unknown, whereas a read is refused. */
   private static End haltedEnd(String seam) {
     return seam.equals("StateMachine.query") ? End.IN_TIME : End.UNKNOWN;
   }
@@ -192,9 +198,9 @@ class SeamApplyTest {
   }
 
   /**
-   * The callback must be run by the node. A future that is complete runs it on the thread that
-   * chains it, so apply waits for the chain; and a thread that waits for a future helps with its
-   * callbacks, so the test waits for another one.
+   * Makes the node, not the test thread, run the callback. Apply waits until the callback is
+   * attached, because a completed future would run it on the attaching thread. The test waits on a
+   * separate future, because a thread that waits on a future may run its callbacks.
    */
   private static CompletableFuture<Outcome<Long>> calledBack(OneNode one, Runnable bend) {
     CompletableFuture<Void> chained = new CompletableFuture<>();
@@ -212,7 +218,7 @@ class SeamApplyTest {
     return told;
   }
 
-  /** A caller of its own, for a codec may keep its thread. */
+  /** Makes the call on a new thread, because the codec may block it. */
   private static CompletableFuture<Outcome<Long>> onOwnThread(
       Supplier<CompletableFuture<Outcome<Long>>> call) {
     return CompletableFuture.completedFuture(call)
@@ -225,7 +231,7 @@ class SeamApplyTest {
             });
   }
 
-  /** The second attempt of a session's command: the one whose reply is made of bytes. */
+  /** Proposes a session command twice, because only a retry decodes the cached reply. */
   private static CompletableFuture<Outcome<Long>> duplicate(
       OneNode one, String seam, Runnable bend) {
     RaftSession<String, Long> session = committed(one.node.openSession());
@@ -242,9 +248,9 @@ class SeamApplyTest {
 
   private void act(Act act) {
     switch (act) {
-      case EXCEPTION -> throw new IllegalStateException("thrown at the seam");
-      case ERROR -> throw new StackOverflowError("thrown at the seam");
-      case OUT_OF_MEMORY -> throw new OutOfMemoryError("thrown at the seam");
+      case EXCEPTION -> throw new IllegalStateException("injected failure");
+      case ERROR -> throw new StackOverflowError("injected failure");
+      case OUT_OF_MEMORY -> throw new OutOfMemoryError("injected failure");
       case BLOCKS -> block();
       case INTERRUPTS -> Thread.currentThread().interrupt();
     }
@@ -261,13 +267,13 @@ class SeamApplyTest {
 
   private static String reason(Act act) {
     return switch (act) {
-      case OUT_OF_MEMORY -> "OutOfMemoryError: thrown at the seam";
-      case ERROR -> "StackOverflowError: thrown at the seam";
-      default -> "IllegalStateException: thrown at the seam";
+      case OUT_OF_MEMORY -> "OutOfMemoryError: injected failure";
+      case ERROR -> "StackOverflowError: injected failure";
+      default -> "IllegalStateException: injected failure";
     };
   }
 
-  /** What the caller saw within that time. */
+  /** Classifies the result that the caller sees within the given time. */
   private static End end(CompletableFuture<Outcome<Long>> call, Duration time) {
     Outcome<Long> outcome;
     try {

@@ -35,8 +35,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Code of an embedder's that takes part in snapshots, harmed in every way. While one is taken the
- * damage is that snapshot; what has to be read at a start halts the node, which says why.
+ * Injects each kind of failure into the user code that writes and restores snapshots. A failure
+ * while writing loses only that snapshot. A failure while restoring halts the node with the cause.
  */
 @Timeout(120)
 class SeamSnapshotTest {
@@ -101,15 +101,15 @@ class SeamSnapshotTest {
     }
     reached.countDown();
     switch (harm) {
-      case EXCEPTION -> throw new IllegalStateException("harm done by " + method);
-      case ERROR -> throw new NoClassDefFoundError("harm done by " + method);
+      case EXCEPTION -> throw new IllegalStateException("injected failure in " + method);
+      case ERROR -> throw new NoClassDefFoundError("injected failure in " + method);
       case BLOCKS -> release.await();
       case INTERRUPTS -> Thread.currentThread().interrupt();
     }
   }
 
-  /** Calls the other one, after the harm. */
-  @SuppressWarnings("unchecked") // a proxy is of all these types
+  /** Returns a proxy that injects the configured fault before it delegates. */
+  @SuppressWarnings("unchecked") // the proxy implements all of the given types
   private <T> T bent(T straight, Class<?>... types) {
     return (T)
         Proxy.newProxyInstance(
@@ -129,7 +129,7 @@ class SeamSnapshotTest {
             });
   }
 
-  /** As the state is. */
+  /** A custom compression that leaves the data unchanged. */
   private static final class Plain implements SnapshotCompression {
     @Override
     public int code() {
@@ -217,7 +217,7 @@ class SeamSnapshotTest {
       assertThat(outcome(again.read("count"))).isNotInstanceOf(Outcome.Committed.class);
     } else if (done != Harm.INTERRUPTS) {
       await().untilAsserted(() -> assertThat(halted).hasSize(1));
-      assertThat(halted.get(0)).contains("harm done by " + method);
+      assertThat(halted.get(0)).contains("injected failure in " + method);
       groups.close();
       mend();
       open();
@@ -237,7 +237,7 @@ class SeamSnapshotTest {
 
       assertThatThrownBy(() -> group(machine).bootstrap(ALONE))
           .isInstanceOf(RaftException.class)
-          .hasStackTraceContaining("harm done by DurableState.stored");
+          .hasStackTraceContaining("injected failure in DurableState.stored");
 
       mend();
       served(group(machine).resume());

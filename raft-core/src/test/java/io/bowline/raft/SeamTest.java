@@ -46,20 +46,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every method by which the library calls code of an embedder, each harmed in every way: the damage
- * is that one call, or at most that one node, with its true reason. A new method of a seam without
- * a row fails. Codecs, apply and query have a class of their own.
+ * Injects each kind of failure into every method of the listener, metrics, executor and disk
+ * extension points. A failure must affect only that call, or at worst halt that node with the real
+ * cause. Every method must have a row in the table. {@link SeamApplyTest} covers state machines and
+ * codecs.
  */
 class SeamTest {
-  /** What becomes of the node whose code does harm. */
+  /** The expected effect of a failure on the node. */
   enum Fate {
-    /** It goes on, and serves when the harm is over. */
+    /** The node keeps running, and serves again once the fault is cleared. */
     SERVES,
-    /** It goes on, or has halted and says what was thrown; its files are whole. */
+    /** The node keeps running, or halts and reports the exception. Its files stay intact. */
     MAY_HALT
   }
 
-  /** What the code does. */
+  /** The ways in which user code can misbehave. */
   private enum Harm {
     THROWS,
     FAILS,
@@ -86,8 +87,8 @@ class SeamTest {
     ROWS.put("Sink.add", Fate.SERVES);
     ROWS.put("Sink.time", Fate.SERVES);
     ROWS.put("Sink.close", Fate.SERVES);
-    ROWS.put("Executor.execute", Fate.SERVES); // where callbacks run
-    ROWS.put("Callback.run", Fate.SERVES); // what is chained to an outcome
+    ROWS.put("Executor.execute", Fate.SERVES); // the callback executor
+    ROWS.put("Callback.run", Fate.SERVES); // a callback attached to an outcome's future
     ROWS.put("RAFT.execute", Fate.SERVES);
     ROWS.put("LOG.execute", Fate.SERVES);
     ROWS.put("APPLY.execute", Fate.SERVES);
@@ -109,7 +110,7 @@ class SeamTest {
   private volatile Harm harm = Harm.THROWS;
   private final AtomicInteger strikes = new AtomicInteger();
 
-  /** A node that no harm is done to, in the same process. */
+  /** Opens a healthy node in the same process, which the faults must not affect. */
   @BeforeAll
   static void openBeside() throws Exception {
     OneNodeGroups own = new OneNodeGroups(beside);
@@ -193,15 +194,17 @@ class SeamTest {
     assertThat(sink.closed).hasValue(1);
   }
 
-  /** Each row with each harm; what a caller of an executor throws is no harm of a listener. */
-  static Stream<Object[]> rowsAndHarms() {
+  /** Combines each method with each fault that applies to it. Only executors can reject tasks. */
+  static Stream<Object[]> methodsAndFaults() {
     return ROWS.keySet().stream()
         .flatMap(row -> Stream.of(Harm.values()).map(harm -> new Object[] {row, harm}))
         .filter(pair -> pair[1] != Harm.REJECTS || ((String) pair[0]).endsWith(".execute"))
         .filter(pair -> pair[1] != Harm.BLOCKS || isBlockable((String) pair[0]));
   }
 
-  /** A stage that never takes a task is a node that does nothing: nothing to be shown. */
+  /**
+   * Executors are never blocked, because a node whose tasks cannot run has no behavior to check.
+   */
   private static boolean isBlockable(String row) {
     return !row.endsWith(".execute");
   }
@@ -215,16 +218,16 @@ class SeamTest {
       return;
     }
     if (isStage(method) && strikes.incrementAndGet() > 3) {
-      return; // one that refuses for ever runs nothing, not even a deadline
+      return; // an executor that always fails could not even run timeouts
     }
     if (harm == Harm.THROWS) {
-      throw new IllegalStateException("harm done by " + method);
+      throw new IllegalStateException("injected failure in " + method);
     }
     if (harm == Harm.FAILS) {
-      throw new NoClassDefFoundError("harm done by " + method);
+      throw new NoClassDefFoundError("injected failure in " + method);
     }
     if (harm == Harm.REJECTS) {
-      throw new RejectedExecutionException("harm done by " + method);
+      throw new RejectedExecutionException("injected failure in " + method);
     }
     if (harm == Harm.INTERRUPTS) {
       Thread.currentThread().interrupt();
@@ -233,7 +236,10 @@ class SeamTest {
     }
   }
 
-  /** An outcome that is there already calls back on the test's thread, which must not block. */
+  /**
+   * Injects the fault unless the callback runs on the test thread, as it does for a completed
+   * future.
+   */
   private void strikeCallbackBeside(Thread own) {
     if (!Thread.currentThread().equals(own)) {
       strike("Callback.run");
@@ -246,12 +252,12 @@ class SeamTest {
         release.await();
         return;
       } catch (InterruptedException e) {
-        throw new AssertionError("somebody interrupts threads", e);
+        throw new AssertionError("unexpected interrupt", e);
       }
     }
   }
 
-  /** Calls the other one, after the harm. */
+  /** Returns a proxy that injects the configured fault before it delegates. */
   private <T> T bent(Class<T> seam, T straight) {
     return seam.cast(
         Proxy.newProxyInstance(
@@ -295,7 +301,9 @@ class SeamTest {
     }
   }
 
-  /** Only the group "harmed" has it: its node's stages, and its directory's disk. */
+  /**
+   * An environment whose executors inject the configured fault. Only the node under test uses it.
+   */
   private final class BentWorld extends ForwardingEnvironment {
     BentWorld(NodeEnvironment straight) {
       super(straight);
@@ -314,7 +322,7 @@ class SeamTest {
 
   @Execution(ExecutionMode.CONCURRENT)
   @ParameterizedTest(name = "{0} {1}")
-  @MethodSource("rowsAndHarms")
+  @MethodSource("methodsAndFaults")
   void theDamageIsThatOneCall(String row, Harm done) throws Exception {
     NodeEnvironment real = NodeEnvironment.real("n1", null, bent(Disk.class, new FileDisk()));
     RaftHost bentHost =
@@ -351,7 +359,7 @@ class SeamTest {
         assertThat(call.handle((o, e) -> "ended").orTimeout(20, SECONDS).join()).isNotNull();
       }
     }
-    if (!row.equals("Sink.close")) { // which is called last
+    if (!row.equals("Sink.close")) { // that fault must stay armed until the node closes
       struck = null;
     }
     release.countDown();
@@ -366,7 +374,8 @@ class SeamTest {
       assertThat(halted).isEmpty();
     } else {
       assertThat(ROWS.get(row)).isEqualTo(Fate.MAY_HALT);
-      String reason = done == Harm.INTERRUPTS ? "a write to the log failed" : "harm done by " + row;
+      String reason =
+          done == Harm.INTERRUPTS ? "a write to the log failed" : "injected failure in " + row;
       assertThat(status.haltedBecause()).contains(reason);
     }
     assertThat(node.close(Duration.ofSeconds(10))).isTrue();

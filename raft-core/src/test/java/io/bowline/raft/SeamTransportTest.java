@@ -40,17 +40,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A transport is foreign code: each method by which a node calls its own, harmed in every way. It
- * is the leader's; what is not sent is lost, and nothing else. A new method without a row fails.
+ * Injects failures into every method of the leader's transport, which is user code. A failed send
+ * must lose only that message. Every transport method must have a row in the table of expected
+ * effects.
  */
 class SeamTransportTest {
-  /** What becomes of the call. */
+  /** The expected effect of a failing transport call. */
   enum Fate {
-    /** It is lost; the node goes on, and serves when the harm is over. */
+    /** The call is lost. The node keeps running, and serves again once the fault is cleared. */
     LOST,
-    /** Who opens or closes the host or the group is thrown it; nothing is left behind. */
+    /**
+     * The exception reaches the caller that opens or closes the host or group, and no resources
+     * leak.
+     */
     TOLD,
-    /** A fact of a connection: without it the node halts, and says what was thrown. */
+    /** The node needs this property of the connection, so it may halt and report the exception. */
     MAY_HALT
   }
 
@@ -89,7 +93,10 @@ class SeamTransportTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-  /** Called of a member that has just come back, so that the other two are a quorum beside it. */
+  /**
+   * Methods that n1 calls while it restarts. If they block, the other two nodes must serve without
+   * it.
+   */
   private static final Set<String> PASSIVE =
       Set.of("Transport.send", "Transport.peers", "GroupLink.say", "GroupLink.admit");
 
@@ -110,12 +117,12 @@ class SeamTransportTest {
     members = new ThreeMembers(root);
     members.between =
         (id, straight) -> id.equals("n1") ? bent(Transport.class, straight) : straight;
-    members.hostOf = // only a host that balances has words for others
+    members.hostOf = // leader balancing makes n1 send host messages
         id ->
             id.equals("n1") && struck != null && OF_WORDS.contains(struck)
                 ? RaftHost.builder().balanceLeaders()
                 : RaftHost.builder();
-    members.config = // n1 leads while it is heard
+    members.config = // the shortest election timeout makes n1 the leader
         id ->
             RaftConfig.builder()
                 .heartbeatInterval(Duration.ofMillis(20))
@@ -151,7 +158,7 @@ class SeamTransportTest {
     assertThat(ROWS.keySet()).containsExactlyElementsOf(seams);
   }
 
-  /** Foreign code may run on a caller's thread, and may interrupt it. */
+  /** The transport must not run on an application thread, which user code may interrupt. */
   @Test
   void aNodeDoesNotRunOnTheThreadsOfThoseWhoEmbedIt() throws Exception {
     members.openAll(FIRST);
@@ -172,14 +179,14 @@ class SeamTransportTest {
     }
     strikes.incrementAndGet();
     switch (harm) {
-      case THROWS -> throw new IllegalStateException("harm done by " + method);
-      case FAILS -> throw new NoClassDefFoundError("harm done by " + method);
+      case THROWS -> throw new IllegalStateException("injected failure in " + method);
+      case FAILS -> throw new NoClassDefFoundError("injected failure in " + method);
       case INTERRUPTS -> Thread.currentThread().interrupt();
       case BLOCKS -> {
         try {
           release.await();
         } catch (InterruptedException e) {
-          throw new AssertionError("somebody interrupts threads", e);
+          throw new AssertionError("unexpected interrupt", e);
         }
       }
     }
@@ -199,7 +206,7 @@ class SeamTransportTest {
               }
               strike(seam.getSimpleName() + "." + method.getName());
               if (method.getName().equals("supportsHostMessages")) {
-                return true; // and loses them all, which a transport may
+                return true; // it then drops them all, which is allowed
               }
               Object[] given = arguments;
               if (given != null) {
@@ -216,7 +223,9 @@ class SeamTransportTest {
             }));
   }
 
-  /** The handler is given links that are bent, each always the same. */
+  /**
+   * Wraps handlers and links in fault-injecting proxies too. Each link always gets the same proxy.
+   */
   private @Nullable Object bentToo(@Nullable Object given) {
     if (given instanceof TransportHandler handler && !Proxy.isProxyClass(given.getClass())) {
       return bent(TransportHandler.class, handler);
@@ -239,15 +248,15 @@ class SeamTransportTest {
     return rows(Fate.LOST, Harm.values());
   }
 
-  static Stream<Object[]> toldCalls() {
+  static Stream<Object[]> lifecycleCalls() {
     return rows(Fate.TOLD, Harm.FAILS);
   }
 
-  static Stream<Object[]> facts() {
+  static Stream<Object[]> linkAccessors() {
     return rows(Fate.MAY_HALT, Harm.FAILS);
   }
 
-  /** Somebody else's group of the same members. */
+  /** Bootstraps an unrelated group that has the same node IDs. */
   private void foundAnother() throws Exception {
     try (ThreeMembers another = new ThreeMembers(root.resolve("another"))) {
       another.openAll(FIRST);
@@ -255,7 +264,7 @@ class SeamTransportTest {
     }
   }
 
-  /** All three serve, and n1 leads. */
+  /** Opens all three nodes and waits until n1 is leader and has committed a command. */
   private void serves() throws Exception {
     members.openAll(FIRST);
     await().atMost(PATIENCE).until(() -> members.node("n1").isLeader());
@@ -279,7 +288,8 @@ class SeamTransportTest {
     isStruck();
     if (done != Harm.BLOCKS) {
       await().atMost(PATIENCE).until(() -> members.anyLeaderTakes("during"));
-    } else if (PASSIVE.contains(row)) { // n1 stands still, which nobody's transport may do to it
+      // A blocking transport stalls n1, so n2 and n3 must take over.
+    } else if (PASSIVE.contains(row)) {
       await()
           .atMost(PATIENCE)
           .until(() -> members.isLedBy("n2", "n3") && members.anyLeaderTakes("during"));
@@ -305,11 +315,11 @@ class SeamTransportTest {
     return row.equals("Transport.closeGroup") || row.equals("Transport.leaving");
   }
 
-  /** Has n1 call that method: most are called when it comes back. */
+  /** Makes n1 call the given transport method. For most methods, a restart does that. */
   private void provoke(String row) {
     try {
       if (row.equals("Transport.reset") || row.equals("Transport.isAnsweredBy")) {
-        members.network().isolate(NodeId.of("n2")); // connected, and silent
+        members.network().isolate(NodeId.of("n2")); // n2 stays connected but stops responding
       } else if (row.equals("GroupLink.refuse")) {
         members.open("n2", "another/n2", LATER);
       } else if (isOfTheEnd(row)) {
@@ -324,7 +334,7 @@ class SeamTransportTest {
 
   @Tag("long")
   @ParameterizedTest(name = "{0} {1}")
-  @MethodSource("toldCalls")
+  @MethodSource("lifecycleCalls")
   void whoOpensOrClosesIsToldAndNothingIsLeft(String row, Harm done) throws Exception {
     serves();
     if (!row.equals("Transport.close")) {
@@ -341,7 +351,7 @@ class SeamTransportTest {
                 members.open("n1", LATER);
               }
             })
-        .hasMessageContaining("harm done by " + row);
+        .hasMessageContaining("injected failure in " + row);
 
     struck = null;
     members.open("n1", LATER);
@@ -351,7 +361,7 @@ class SeamTransportTest {
 
   @Tag("long")
   @ParameterizedTest(name = "{0} {1}")
-  @MethodSource("facts")
+  @MethodSource("linkAccessors")
   void withoutAFactOfAConnectionTheNodeMayHaltAndSaysWhy(String row, Harm done) throws Exception {
     serves();
     members.close("n1");
@@ -363,7 +373,7 @@ class SeamTransportTest {
 
     struck = null;
     if (members.halted.containsKey("n1")) {
-      assertThat(members.halted.get("n1")).contains("harm done by " + row);
+      assertThat(members.halted.get("n1")).contains("injected failure in " + row);
       members.open("n1", LATER);
     }
     members.network().heal();

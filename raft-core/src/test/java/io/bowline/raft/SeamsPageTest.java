@@ -35,11 +35,12 @@ class SeamsPageTest {
   private static final Pattern TEST =
       Pattern.compile("`([A-Z]\\w+(?:Test|Properties|Rules))(?:#(\\w+))?`");
 
-  /** Handed in by name, not by an interface of ours: what is chained to an outcome, the log. */
+  /** Extension points that have no Bowline interface: future callbacks and the logging backend. */
   private static final List<String> WITHOUT_AN_INTERFACE = List.of("callback", "Logger");
 
   /**
-   * What the builders take and what that gives back or hands in; not what the library hands out.
+   * Finds the interfaces that users can implement: builder parameters and the types that those
+   * return.
    */
   private static Set<Class<?>> seams() {
     ArrayDeque<Class<?>> next = new ArrayDeque<>();
@@ -49,12 +50,13 @@ class SeamsPageTest {
         next.addAll(List.of(method.getParameterTypes()));
       }
     }
-    // what a state machine may be besides, and what the settings of snapshots take
+    // Add the optional state machine interfaces and the snapshot settings.
     next.addAll(List.of(StateMachine.class, Snapshottable.class, DurableState.class));
     for (Method setting : SnapshotConfig.class.getMethods()) {
       next.addAll(List.of(setting.getParameterTypes()));
     }
-    for (Method heard : TransportHandler.class.getMethods()) { // a transport's own, handed to us
+    // A custom transport implements the interfaces that it passes to the handler.
+    for (Method heard : TransportHandler.class.getMethods()) {
       next.addAll(List.of(heard.getParameterTypes()));
     }
     Set<Class<?>> found = new HashSet<>();
@@ -87,7 +89,9 @@ class SeamsPageTest {
     return Files.readAllLines(PAGE);
   }
 
-  /** The rows of the table whose heading begins so: the first cell, and the line. */
+  /**
+   * Returns the rows of the Markdown table with the given first heading, keyed by their first cell.
+   */
   private static Map<String, String> table(String heading) throws IOException {
     Map<String, String> rows = new TreeMap<>();
     boolean within = false;
@@ -95,7 +99,7 @@ class SeamsPageTest {
       within = line.startsWith("| " + heading + " |") || (within && line.startsWith("|"));
       if (within && line.startsWith("| `")) {
         String first = line.substring(3, line.indexOf('`', 3));
-        assertThat(rows.put(first, line)).as("twice: %s", first).isNull();
+        assertThat(rows.put(first, line)).as("duplicate row: %s", first).isNull();
       }
     }
     return rows;
@@ -109,7 +113,6 @@ class SeamsPageTest {
     assertThat(table("Extension point").keySet()).containsExactlyElementsOf(wanted);
   }
 
-  /** Each row names tests, and they are there. */
   @Test
   void theTestsThatItNamesAreThere() throws IOException {
     Map<String, String> sources = sources();
@@ -134,7 +137,7 @@ class SeamsPageTest {
     }
   }
 
-  /** How many tests a text names, each of which must be there. */
+  /** Asserts that every test named in the text exists, and returns how many it names. */
   private static int named(String text, Map<String, String> sources) {
     Matcher test = TEST.matcher(text);
     int named = 0;
@@ -150,7 +153,7 @@ class SeamsPageTest {
     return named;
   }
 
-  /** By the name of their class. */
+  /** Returns the test sources, keyed by class name. */
   private static Map<String, String> sources() throws IOException {
     Map<String, String> sources = new HashMap<>();
     for (String root :
@@ -205,7 +208,7 @@ class SeamsPageTest {
     assertThat(table("Interface").values()).containsExactlyInAnyOrderElementsOf(wanted);
   }
 
-  /** Methods of one seam that have one fate share a line. */
+  /** Groups the methods of an interface that have the same expected effect into one table row. */
   private static void note(
       Map<String, Set<String>> methods, Map<String, String> fates, String method, String fate) {
     String seam = method.substring(0, method.indexOf('.'));

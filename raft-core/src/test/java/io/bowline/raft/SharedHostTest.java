@@ -25,9 +25,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Several groups on one host: one does not feel another. */
+/** Tests that a blocked group does not delay other groups on the same host. */
 class SharedHostTest {
-  /** All threads of a stage but one. */
+  /** Enough blocked groups to occupy all but one thread of a stage's pool. */
   private static final int STUCK = 7;
 
   @TempDir Path directory;
@@ -60,7 +60,7 @@ class SharedHostTest {
     }
   }
 
-  /** A disk on which only the files of a group called "stuck…" hang. */
+  /** A disk on which fsync hangs only for groups whose name contains "stuck". */
   private final class HangingDisk extends ForwardingDisk {
     HangingDisk() {
       super(new FileDisk());
@@ -102,11 +102,12 @@ class SharedHostTest {
       throws InterruptedException {
     assertThat(stuck.await(20, SECONDS)).isTrue();
 
-    // a task of its own takes a few ms; a wait for a stuck one would be for ever
+    // A write normally takes a few milliseconds. Queued behind a stuck group, it would never
+    // finish.
     assertThat(timeOf(other)).isLessThan(Duration.ofSeconds(2));
     assertThat(timeOf(other)).isLessThan(Duration.ofSeconds(2));
     for (CompletableFuture<Outcome<Long>> call : calls) {
-      assertThat(outcome(call)).as("its deadline is kept").isNotNull();
+      assertThat(outcome(call)).as("the request completes by its deadline").isNotNull();
     }
   }
 
@@ -165,7 +166,7 @@ class SharedHostTest {
     for (int i = 0; i < STUCK; i++) {
       hanging.add(node.propose("x").thenAccept(outcome -> hang()));
     }
-    hooked.countDown(); // an outcome that is there already would hang this thread
+    hooked.countDown(); // only now, or a completed future would run hang() on this thread
 
     isNotFelt(other, List.of(node.propose("in the same group")));
     assertThat(hanging).noneMatch(CompletableFuture::isDone);

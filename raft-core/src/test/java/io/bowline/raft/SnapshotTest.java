@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node over files takes snapshots by itself, its log ends, and it starts from what is left. */
+/** Tests automatic snapshots, log compaction and restart from a snapshot, on real files. */
 @Timeout(120)
 class SnapshotTest {
   private static final NodeId SELF = NodeId.of("n1");
@@ -153,7 +153,8 @@ class SnapshotTest {
       sum = committed(node.read("sum"));
       assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
       stop();
-      RaftNode<String, Long> again = open(false, own); // whoever it is set to, deflate is known
+      // Deflate is built in, so it can be read whichever compression is configured.
+      RaftNode<String, Long> again = open(false, own);
       assertThat(machine.restored).hasValue(1);
       sum = sum * 31 + "begins".hashCode();
       assertThat(committed(again.read("sum"))).isEqualTo(sum);
@@ -167,14 +168,14 @@ class SnapshotTest {
     assertThat(committed(open(false, own).read("sum"))).isEqualTo(sum * 31 + "begins".hashCode());
   }
 
-  /** Its snapshots would be read as if they were not compressed. */
+  /** With the code 0, its snapshots would be read as uncompressed. */
   @Test
   void aMethodOfOnesOwnCannotHaveTheCodeOfAnother() {
     assertThatThrownBy(() -> SnapshotConfig.defaults().withCompression(new Inverted(0)))
         .hasMessageContaining("compression.code=0 is not within 16 to 255");
   }
 
-  /** Makes nothing smaller, and the state unreadable without it. */
+  /** A test compression that inverts every byte, so that the state is unreadable without it. */
   private record Inverted(int code) implements SnapshotCompression {
 
     @Override

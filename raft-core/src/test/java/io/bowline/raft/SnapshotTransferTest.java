@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member that was down while the log went on without it comes back by its leader's snapshot. */
+/** Tests that a member that missed compacted entries catches up from the leader's snapshot. */
 @Timeout(180)
 class SnapshotTransferTest {
   private static final String FIRST_SEGMENT = "00000000000000000001.log";
@@ -46,7 +46,7 @@ class SnapshotTransferTest {
   private final Map<String, RaftNode<String, Long>> nodes = new LinkedHashMap<>();
   private final Map<String, SummingMachine> machines = new LinkedHashMap<>();
 
-  /** How many more answers about snapshots arrive of who stands here. */
+  /** For each listed node, how many more snapshot replies it may send before they are dropped. */
   private final Map<String, AtomicInteger> answers = new ConcurrentHashMap<>();
 
   private void open(String id, boolean first) throws Exception {
@@ -110,7 +110,7 @@ class SnapshotTransferTest {
     network.close();
   }
 
-  /** Proposes wherever somebody leads until the leaders' logs begin later. */
+  /** Proposes commands until every open node has deleted its first log segment. */
   private void writeUntilTheLogsEnd() {
     await()
         .atMost(Duration.ofSeconds(90))
@@ -151,7 +151,7 @@ class SnapshotTransferTest {
 
     awaitAgreement();
     assertThat(machine("n3").restored).hasValue(1);
-    close("n1"); // n3 is needed now, and has what it acknowledged
+    close("n1"); // the quorum now depends on n3
     await()
         .atMost(Duration.ofSeconds(30))
         .until(
@@ -165,7 +165,9 @@ class SnapshotTransferTest {
     awaitAgreement();
   }
 
-  /** The log behind a snapshot that is being sent stays, but not without end. */
+  /**
+   * The leader retains log during a snapshot transfer, but only up to {@code maxPinnedLogBytes}.
+   */
   @Test
   void whoNeverTakesItsSnapshotKeepsNoLogForEver() throws Exception {
     for (String id : List.of("n1", "n2", "n3")) {
@@ -175,7 +177,7 @@ class SnapshotTransferTest {
     await().until(() -> nodes.values().stream().anyMatch(RaftNode::isLeader));
     close("n3");
     writeUntilTheLogsEnd();
-    answers.put("n3", new AtomicInteger(1)); // it has begun with one, and stops
+    answers.put("n3", new AtomicInteger(1)); // the transfer stalls after one reply
     open("n3", false);
     String id = node("n1").isLeader() ? "n1" : "n2";
     RaftNode<String, Long> leader = node(id);

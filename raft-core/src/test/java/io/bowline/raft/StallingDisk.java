@@ -7,7 +7,7 @@ import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import java.util.function.BooleanSupplier;
 
-/** A disk whose forces wait for something as long as they are told to. */
+/** A disk that runs a blocking action before each fsync while a condition holds. */
 final class StallingDisk extends ForwardingDisk {
   private final BooleanSupplier stalls;
   private final Runnable waiting;

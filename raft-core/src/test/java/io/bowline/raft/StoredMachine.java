@@ -12,9 +12,7 @@ import java.util.List;
 import org.h2.mvstore.MVMap;
 import org.h2.mvstore.MVStore;
 
-/**
- * Counts commands and mixes them into a sum that tells their order, both in an embedded database.
- */
+/** Keeps a command count and an order-sensitive checksum in an embedded database. */
 final class StoredMachine implements StateMachine<String, Long>, DurableState, AutoCloseable {
   private static final HexFormat HEX = HexFormat.of();
 
@@ -25,7 +23,7 @@ final class StoredMachine implements StateMachine<String, Long>, DurableState, A
   volatile int applied;
   volatile int restored;
 
-  /** {@code step} runs wherever the process may die. */
+  /** {@code step} runs at each point where a test may simulate a crash. */
   StoredMachine(Path file, Runnable step) {
     this.database = new MVStore.Builder().fileName(file.toString()).autoCommitDisabled().open();
     this.numbers = database.openMap("numbers");
@@ -107,7 +105,7 @@ final class StoredMachine implements StateMachine<String, Long>, DurableState, A
     };
   }
 
-  /** In two transactions, as a large state would. */
+  /** Restores in two transactions, as a large state would have to. */
   @Override
   public void restore(InputStream state) throws IOException {
     DataInputStream data = new DataInputStream(state);

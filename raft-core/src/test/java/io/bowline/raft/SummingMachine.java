@@ -6,14 +6,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Counts commands and mixes them into a sum that tells their order; its state is two numbers. */
+/** Keeps a command count and an order-sensitive checksum in memory. */
 final class SummingMachine implements StateMachine<String, Long>, Snapshottable {
   final AtomicLong applied = new AtomicLong();
   final AtomicLong restored = new AtomicLong();
   volatile long count;
   volatile long sum;
 
-  /** Behind the numbers: a snapshot of many parts. */
+  /** Extra bytes appended to each snapshot, so that it is sent in several chunks. */
   volatile int padding;
 
   @Override

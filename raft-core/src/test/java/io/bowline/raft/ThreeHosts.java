@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 
-/** A group of three over files in one process, with machines that can be bent. */
+/** A three-node group in one process, with real files and a {@link BentMachine} on each node. */
 final class ThreeHosts implements AutoCloseable {
   static final List<NodeId> IDS = List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
   static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
@@ -40,12 +40,12 @@ final class ThreeHosts implements AutoCloseable {
   private final BiConsumer<NodeId, String> hears;
   final LoopbackNetwork network = new LoopbackNetwork();
 
-  /** All are open; {@code more} may bend each host. */
+  /** Opens all three nodes. {@code more} customizes each host. */
   ThreeHosts(Path directory, BiConsumer<NodeId, RaftHost.Builder> more) throws RaftException {
     this(directory, more, (id, event) -> {});
   }
 
-  /** The same; {@code hears} is told each event where a listener is. */
+  /** Opens all three nodes, and also passes every listener event to {@code hears}. */
   ThreeHosts(
       Path directory, BiConsumer<NodeId, RaftHost.Builder> more, BiConsumer<NodeId, String> hears)
       throws RaftException {
@@ -80,7 +80,7 @@ final class ThreeHosts implements AutoCloseable {
                     .heartbeatInterval(Duration.ofMillis(30))
                     .electionTimeout(ELECTION_TIMEOUT)
                     .proposalTimeout(Duration.ofSeconds(3))
-                    .tailCacheBytes(0) // apply and followers read the files
+                    .tailCacheBytes(0) // forces apply and replication to read the files
                     .build())
             .listener(new Recorder(id))
             .bootstrapOrResume(MEMBERS));
@@ -142,7 +142,7 @@ final class ThreeHosts implements AutoCloseable {
   private static <T> T present(Map<NodeId, T> all, NodeId id) {
     T one = all.get(id);
     if (one == null) {
-      throw new IllegalArgumentException("no " + id);
+      throw new IllegalArgumentException("unknown node " + id);
     }
     return one;
   }
@@ -157,13 +157,12 @@ final class ThreeHosts implements AutoCloseable {
         .get(0);
   }
 
-  /** One that does not lead. */
   NodeId follower() {
     NodeId leader = leader();
     return IDS.stream().filter(id -> !id.equals(leader)).findFirst().orElseThrow();
   }
 
-  /** Tries until it is committed by whoever leads. */
+  /** Retries the command on the current leader until it commits, and returns the reply. */
   long commit(String command) {
     return await()
         .atMost(Duration.ofSeconds(20))
@@ -177,7 +176,10 @@ final class ThreeHosts implements AutoCloseable {
         : -1;
   }
 
-  /** All have applied the same, and none has halted. */
+  /**
+   * Waits until all nodes have applied the same number of commands, and asserts that none has
+   * halted.
+   */
   void assertEqual() {
     await()
         .atMost(Duration.ofSeconds(20))

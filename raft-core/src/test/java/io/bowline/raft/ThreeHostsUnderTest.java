@@ -8,7 +8,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A group of three for each test, all of whose nodes have applied one command. */
+/**
+ * A base class that gives each test a three-node group in which every node has applied one command.
+ */
 abstract class ThreeHostsUnderTest {
   ThreeHosts hosts;
 

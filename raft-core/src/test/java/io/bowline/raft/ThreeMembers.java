@@ -26,8 +26,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Members n1, n2 and n3 of one group over files, in one process: each may begin late, stop, and
- * come back on another directory.
+ * Runs members n1, n2 and n3 of a group in one process, on real files. A test can start and stop
+ * each one separately, and restart it on a different directory.
  */
 final class ThreeMembers implements AutoCloseable {
   static final Membership LIST =
@@ -42,7 +42,7 @@ final class ThreeMembers implements AutoCloseable {
           .proposalTimeout(Duration.ofSeconds(3))
           .build();
 
-  /** How a member's storage is opened. */
+  /** Opens a member by bootstrapping, joining or resuming. */
   @FunctionalInterface
   interface Opening {
     RaftNode<String, Long> open(GroupBuilder<String, Long> group) throws RaftException;
@@ -58,19 +58,19 @@ final class ThreeMembers implements AutoCloseable {
 
   private final Map<String, List<String>> applied = new ConcurrentHashMap<>();
 
-  /** Who has halted, and why. */
+  /** The halt reason of each halted member, by node ID. */
   final Map<String, String> halted = new ConcurrentHashMap<>();
 
-  /** What a member, named first, is configured with. */
+  /** Supplies the configuration for a node ID. */
   Function<String, RaftConfig> config = id -> CONFIG;
 
-  /** What stands between a member's host and the network. */
+  /** Wraps the transport of a node, for example to inject faults. */
   BiFunction<String, Transport, Transport> between = (id, straight) -> straight;
 
-  /** How its host begins. */
+  /** Supplies the host builder for a node ID. */
   Function<String, RaftHost.Builder> hostOf = id -> RaftHost.builder();
 
-  /** What its files lie on. */
+  /** Supplies the disk for a node ID. */
   Function<String, Disk> disk = id -> new FileDisk();
 
   ThreeMembers(Path root) {
@@ -81,12 +81,12 @@ final class ThreeMembers implements AutoCloseable {
     return root.resolve(name);
   }
 
-  /** Opens a member on the directory of its name. */
+  /** Opens a member on the directory named after it. */
   RaftNode<String, Long> open(String id, Opening opening) throws RaftException {
     return open(id, id, opening);
   }
 
-  /** Opens it on any directory; whatever it was before is closed. */
+  /** Opens a member on the given directory, closing the member first if it is running. */
   RaftNode<String, Long> open(String id, String directory, Opening opening) throws RaftException {
     close(id);
     List<String> seen = new CopyOnWriteArrayList<>();
@@ -151,7 +151,7 @@ final class ThreeMembers implements AutoCloseable {
     return network;
   }
 
-  /** Waits for the one that leads. */
+  /** Waits until there is exactly one leader, and returns it. */
   RaftNode<String, Long> leader() {
     await()
         .atMost(Duration.ofSeconds(20))
@@ -159,12 +159,12 @@ final class ThreeMembers implements AutoCloseable {
     return nodes.values().stream().filter(RaftNode::isLeader).findFirst().orElseThrow();
   }
 
-  /** What a member's state machine was given since it was opened last. */
+  /** Returns the commands that the member has applied since it was last opened. */
   List<String> applied(String id) {
     return applied.getOrDefault(id, List.of());
   }
 
-  /** Whether one that leads now commits the command. */
+  /** Proposes the command on the current leader, if any, and returns whether it committed. */
   boolean anyLeaderTakes(String command) {
     return nodes.values().stream()
         .filter(RaftNode::isLeader)
@@ -175,7 +175,7 @@ final class ThreeMembers implements AutoCloseable {
     return Stream.of(ids).anyMatch(id -> node(id).isLeader());
   }
 
-  /** The id of one that does not lead. */
+  /** Waits for a leader, and returns the ID of another node. */
   String follower() {
     leader();
     return nodes.entrySet().stream()

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The whole node over files, in one process: what an embedder sees. */
+/** End-to-end tests of the public API, with three nodes in one process and real files. */
 class ThreeNodesTest {
   private static final ClusterId CLUSTER = ClusterId.of("test");
   private static final GroupId GROUP = GroupId.of("sums");
@@ -87,7 +87,7 @@ class ThreeNodesTest {
             .bootstrapOrResume(MEMBERS));
   }
 
-  /** Hears how much of its log a node keeps in memory, and how far its peers are. */
+  /** Records a node's cache size, peer gauges and counters. */
   private final class Kept implements RaftMetrics.Sink {
     private final NodeId id;
 
@@ -154,7 +154,10 @@ class ThreeNodesTest {
     return ((Outcome.Committed<R>) outcome).reply();
   }
 
-  /** At whichever node leads: a slow machine may elect another one between two calls. */
+  /**
+   * Commits on the current leader. Retries refusals, because a slow machine can trigger an
+   * election.
+   */
   private long commit(String command) {
     while (true) {
       Outcome<Long> outcome = leader().propose(command).orTimeout(20, SECONDS).join();
