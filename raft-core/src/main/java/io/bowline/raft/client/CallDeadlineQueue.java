@@ -2,7 +2,10 @@ package io.bowline.raft.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** Calls in the order of their deadlines, which is the order they came in; O(1) to leave. */
+/**
+ * An intrusive linked list of calls with O(1) removal. All calls have the same timeout, so arrival
+ * order is also deadline order. Owned by the client loop.
+ */
 final class CallDeadlineQueue {
   private @Nullable PendingCall first;
   private @Nullable PendingCall last;

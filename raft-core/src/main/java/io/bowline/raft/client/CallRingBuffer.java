@@ -2,18 +2,21 @@ package io.bowline.raft.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** Calls by a number that only grows, in a ring: slot {@code number mod length}. */
+/**
+ * Assigns increasing numbers to calls and finds a call by its number, at slot {@code number mod
+ * length} of a growable ring. Owned by the client loop.
+ */
 final class CallRingBuffer {
   private @Nullable PendingCall[] ring = new @Nullable PendingCall[64];
   private long lowest = 1;
   private long next = 1;
 
-  /** The number that {@link #add} gives next. */
+  /** Returns the number that the next {@link #add} will assign. */
   long next() {
     return next;
   }
 
-  /** The lowest number that is still in it; {@link #next} if it is empty. */
+  /** Returns the lowest number still in the buffer, or {@link #next} if the buffer is empty. */
   long lowest() {
     return lowest;
   }

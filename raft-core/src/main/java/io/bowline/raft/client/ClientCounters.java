@@ -3,7 +3,10 @@ package io.bowline.raft.client;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Counted by the loop, once per batch; read from any thread. */
+/**
+ * The counters for {@link RaftClient#stats}. The client loop updates them once per batch; any
+ * thread may read them.
+ */
 final class ClientCounters {
   final AtomicLong attempts = new AtomicLong();
   final AtomicLong retries = new AtomicLong();

@@ -3,20 +3,21 @@ package io.bowline.raft.client;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
-/** A client's door to the world: clock, timers, random numbers, a place to run. */
+/** Provides a client's clock, timers, random numbers and executor. */
 public interface ClientEnvironment extends AutoCloseable {
   /**
-   * The real world: the machine's clock, a thread for timers, two to eight for work, and up to 256
-   * while callbacks block those. May be shared by many clients, whose owner closes it behind them.
+   * Creates an environment that uses the system clock, one timer thread and two to eight worker
+   * threads. The pool grows to at most 256 workers while callbacks block. Many clients may share
+   * the environment; close it after closing them.
    *
-   * @param name what the threads' names begin with
-   * @return an environment of its own threads, all daemons and none started before it is needed
+   * @param name the prefix of the thread names
+   * @return an environment with its own daemon threads, which start on demand
    */
   static ClientEnvironment ofThreads(String name) {
     return new ThreadClientEnvironment(name);
   }
 
-  /** Ends the threads once what was handed to them is done; timers that are not due are dropped. */
+  /** Stops the threads after the submitted tasks finish. Discards timers that are not yet due. */
   @Override
   default void close() {}
 
@@ -37,17 +38,17 @@ public interface ClientEnvironment extends AutoCloseable {
   Runnable schedule(long deadlineNanos, Runnable task);
 
   /**
-   * Where the client's own work and the callers' callbacks run.
+   * Returns the executor for the client's internal work and, by default, for callbacks.
    *
-   * @return an executor; tasks may run beside one another
+   * @return an executor that may run tasks concurrently
    */
   Executor executor();
 
   /**
-   * A source of jitter, and of what names a session: where other clients are not to be trusted, one
-   * that nobody can guess.
+   * Returns the source of retry jitter and session keys. It must be unpredictable if other clients
+   * of the group are untrusted.
    *
-   * @return a generator that is used by one thread at a time
+   * @return a generator that each client uses from one thread at a time
    */
   RandomGenerator random();
 }

@@ -4,7 +4,7 @@ import io.bowline.raft.model.GroupId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The settings of a client, checked; times in ns. */
+/** A client's validated settings. Times are in nanoseconds. */
 record ClientLimits(
     GroupId group,
     List<String> addresses,

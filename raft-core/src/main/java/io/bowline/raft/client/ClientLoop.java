@@ -8,19 +8,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the conversations on whichever thread has something for them: one at a time, and the others
- * leave their events and go. So a lone request leaves on its caller's own thread, and what comes
- * while another thread is at work is taken together when that one comes back for more.
+ * The client's event loop. It has no thread of its own and runs on whichever thread posts an event.
+ *
+ * <p>One thread runs the loop at a time; other threads enqueue their events and return. A single
+ * request is therefore sent on the caller's thread, and events that arrive during an iteration are
+ * batched into the next one.
  */
 final class ClientLoop {
-  /** Something that happened, to be told to the conversations. */
+  /** An event that the loop applies to the request dispatchers. */
   interface Event {
     void happen(DispatcherSelector conversations);
   }
 
   private static final GuardedLogger LOG = GuardedLogger.of(ClientLoop.class);
 
-  /** So many rounds a thread works for others before the rest goes to the executor. */
+  /** Iterations that a posting thread runs before it moves the remaining work to the executor. */
   private static final int ROUNDS_AT_A_TIME = 16;
 
   private final ClientEnvironment environment;
@@ -29,12 +31,15 @@ final class ClientLoop {
   private final ConcurrentLinkedQueue<Event> mailbox = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
 
-  /** The one timer: never later than what is due next; only the thread at work touches it. */
+  /**
+   * Cancels the loop's single timer, which fires no later than the next deadline. Accessed only by
+   * the thread running the loop.
+   */
   private @Nullable Runnable cancelTimer;
 
   private long timerNanos;
 
-  /** Run once, when the conversations are over. */
+  /** Runs once, after the client and all its connections have closed. */
   private final Runnable atEnd;
 
   private boolean over;
@@ -54,15 +59,22 @@ final class ClientLoop {
         new DispatcherSelector(limits, transport, this, environment, budget, counters);
   }
 
-  /** Throws if this thread runs a callback: what it would wait for is told behind it. */
+  /**
+   * Throws if this thread is running a callback, because the awaited outcome would be queued after
+   * that callback.
+   */
   void refuseWaitInCallback() {
     if (deliveries.isDelivering()) {
       throw new IllegalStateException(
-          "a callback of this client waits for this client: use submit or query there");
+          "a callback must not block on its own client: use the asynchronous submit"
+              + " or query instead");
     }
   }
 
-  /** Before a caller's thread leaves something here: unless it is in a callback, it may work. */
+  /**
+   * Checks that the caller has enough stack to run the loop. Skipped in callbacks, which only
+   * enqueue events.
+   */
   void requireStack() {
     if (!deliveries.collects()) {
       StackSpaceProbe.require();
@@ -73,7 +85,7 @@ final class ClientLoop {
     mailbox.add(event);
     if (!deliveries.collects()) {
       signal();
-    } // else the deliverer signals once, behind its last callback
+    } // Otherwise the callback thread signals once, after its last callback.
   }
 
   private void signal() {
@@ -98,7 +110,8 @@ final class ClientLoop {
     try {
       environment.executor().execute(this::run);
       return true;
-    } catch (RuntimeException | Error refused) { // shut down, or no thread was to be had
+      // the executor is shut down or cannot start a thread
+    } catch (RuntimeException | Error refused) {
       return false;
     }
   }
@@ -131,13 +144,13 @@ final class ClientLoop {
     arm(now, Math.min(conversations.untilNextNanos(), deliveries.watch(now)));
   }
 
-  /** Our own bug, or the transport's: nobody may wait for ever because of it. */
+  /** Closes the client after a bug in it or in the transport, so that no caller waits forever. */
   private void breakDown(Throwable broken) {
-    LOG.error(broken, "the client's loop broke and is closed: open another");
+    LOG.error(broken, "client loop failed and the client was closed: open a new client");
     try {
-      conversations.breakOff("the client's loop broke: " + broken);
+      conversations.breakOff("client loop failed: " + broken);
     } catch (RuntimeException | Error again) {
-      LOG.error(again, "and so did its closing");
+      LOG.error(again, "could not close the client after its loop failed");
     }
   }
 
@@ -153,7 +166,7 @@ final class ClientLoop {
     long deadline = now + wait;
     if (cancel != null) {
       if (timerNanos - deadline <= 0) {
-        return; // it fires early enough, finds nothing due and is set anew
+        return; // the existing timer fires earlier and will be rescheduled then
       }
       cancel.run();
     }

@@ -3,7 +3,10 @@ package io.bowline.raft.client;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 
-/** A session on the replicated side: numbers commands and knows which are still unanswered. */
+/**
+ * The client's side of a session: assigns sequence numbers to commands and tracks the unanswered
+ * ones. Owned by the client loop.
+ */
 final class ClientSession {
   private final long id;
   private final SessionKey key;
@@ -30,7 +33,7 @@ final class ClientSession {
     call.sequence = unanswered.add(call);
   }
 
-  /** Answered or given up: its reply is not wanted any more. */
+  /** Removes an answered or abandoned command, so that the group may discard its cached reply. */
   void ended(PendingCall call) {
     unanswered.remove(call.sequence);
   }

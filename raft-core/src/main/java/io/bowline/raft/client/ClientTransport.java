@@ -6,24 +6,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way from a client to nodes; implemented by the gRPC module and by the simulated network. Safe
- * from any thread; never blocks.
+ * Connects a client to nodes. The gRPC module and the simulated network implement it.
+ * Implementations must be thread-safe and must not block.
  */
 public interface ClientTransport extends AutoCloseable {
   /**
-   * Begins to connect; returns at once.
+   * Starts connecting and returns immediately.
    *
-   * @param address {@code host:port} of a node
-   * @param listener told what becomes of it, on transport threads
-   * @return the connection, not open yet
+   * @param address the node's {@code host:port}
+   * @param listener receives the connection's events on transport threads
+   * @return the connection, which is not yet open
    */
   Connection connect(String address, Listener listener);
 
   /**
-   * Judges an address that a client is opened with. By default each one is taken.
+   * Validates a configured address when a client is opened. The default accepts every address.
    *
-   * @param address not blank
-   * @return why it can never be dialled, and the way out; null if it can
+   * @param address a non-blank address
+   * @return why the address is invalid and how to fix it, or null if it is valid
    */
   default @Nullable String problem(String address) {
     return null;
@@ -43,29 +43,31 @@ public interface ClientTransport extends AutoCloseable {
      */
     boolean send(List<ClientRequest> batch);
 
-    /** Closes it behind what was sent; {@link Listener#closed} follows. */
+    /**
+     * Closes the connection after the queued requests are sent. {@link Listener#closed} follows.
+     */
     void close();
   }
 
-  /** Hears the events of one connection. */
+  /** Receives the events of one connection. */
   interface Listener {
-    /** It is open. */
+    /** Called when the connection has opened. */
     void opened();
 
     /**
-     * Answers came.
+     * Called when replies arrive.
      *
-     * @param replies in any order
+     * @param replies the replies, in any order
      */
     void replies(List<ClientReply> replies);
 
-    /** There is room again after a {@code send} that returned false. */
+    /** Called when the connection accepts requests again after {@code send} returned false. */
     void writable();
 
     /**
-     * It is closed, once and for good; what was sent and not answered is unknown.
+     * Called once when the connection closes. The outcome of unanswered requests is unknown.
      *
-     * @param reason a sentence
+     * @param reason a human-readable explanation
      */
     void closed(String reason);
   }

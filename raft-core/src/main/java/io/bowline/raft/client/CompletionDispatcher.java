@@ -14,18 +14,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Completes the callers' futures on their executor, one after the other, in the order of the
- * answers. What the callbacks submit is taken as one batch when the callbacks are through.
+ * Completes callers' futures on the callback executor, sequentially and in reply order. Requests
+ * that the callbacks submit are sent as one batch after the last callback.
  *
- * <p>Whatever a callback throws is its own affair, and so is how long it takes: one that is not
- * through after {@link #PATIENCE_NANOS} keeps its thread, and the outcomes behind it are delivered
- * by another one.
+ * <p>A callback that throws does not affect the others. A callback that runs longer than {@link
+ * #PATIENCE_NANOS} keeps its thread, and another thread delivers the remaining outcomes.
  */
 final class CompletionDispatcher {
-  /** So long the outcomes behind a callback wait for it. */
+  /** How long a callback may delay later outcomes before another thread takes over. */
   static final long PATIENCE_NANOS = 100_000_000;
 
-  /** So many callbacks may keep a thread each; then the others wait for one of them. */
+  /**
+   * Limit on threads left to blocked callbacks. At the limit, outcomes wait for a callback to
+   * return.
+   */
   private static final int MOST_STUCK = 8;
 
   private static final GuardedLogger LOG = GuardedLogger.of(CompletionDispatcher.class);
@@ -34,19 +36,22 @@ final class CompletionDispatcher {
   private final Runnable afterwards;
   private final ConcurrentLinkedQueue<PendingCall> queue = new ConcurrentLinkedQueue<>();
 
-  /** Above 0: a turn is under way, or about to be, and will see what came until it is 0 again. */
+  /**
+   * Positive while a delivery task is scheduled or running. The task drains the queue until it has
+   * counted this down to 0.
+   */
   private final AtomicInteger signals = new AtomicInteger();
 
   private final Set<Thread> stuck = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Thread deliverer;
 
-  /** The thread that may take from the queue; under this object's lock another one takes over. */
+  /** The only task that may poll the queue. A takeover replaces it under this object's lock. */
   private volatile Turn owner = new Turn();
 
-  /** Counts what was completed: if it stands still, a callback does not return. */
+  /** Number of completed futures. It stops increasing when a callback blocks. */
   private final AtomicLong completed = new AtomicLong();
 
-  /** What the watching loop has seen last; its own. */
+  /** The value of {@link #completed} at the last progress check. Owned by the client loop. */
   private long seenCompleted;
 
   private long seenAtNanos;
@@ -58,12 +63,12 @@ final class CompletionDispatcher {
     this.afterwards = afterwards;
   }
 
-  /** Whether this is a thread that runs callbacks, from within one. */
+  /** Whether the current thread is running one of this client's callbacks. */
   boolean isDelivering() {
     return collects() || (!stuck.isEmpty() && stuck.contains(Thread.currentThread()));
   }
 
-  /** Whether what this thread submits is taken when its callbacks are through. */
+  /** Whether the current thread's submissions are deferred until its callbacks have finished. */
   boolean collects() {
     return Thread.currentThread() == deliverer;
   }
@@ -88,20 +93,21 @@ final class CompletionDispatcher {
   private void start(Turn turn) {
     try {
       executor.execute(turn);
-    } catch (RuntimeException | Error refused) { // rejected, or no thread was to be had
+      // the executor rejected the task or cannot start a thread
+    } catch (RuntimeException | Error refused) {
       if (!refusalLogged) {
         refusalLogged = true;
-        LOG.warn(refused, "the callback executor refuses: outcomes are told here");
+        LOG.warn(
+            refused, "callback executor rejected a task: running callbacks on the current thread");
       }
-      turn.run(); // an outcome is never lost, and this thread is as good as any
+      turn.run(); // run inline, so that no outcome is lost
     }
   }
 
   /**
-   * Looks whether the callbacks get on, and has others take over if they do not; the loop's thread
-   * only.
+   * Moves delivery to another thread if a callback is blocked. Called only by the client loop.
    *
-   * @return until it must be asked again; {@code Long.MAX_VALUE} if nothing is under way
+   * @return nanoseconds until the next check, or {@code Long.MAX_VALUE} if no delivery is pending
    */
   long watch(long nowNanos) {
     if (deliverer == null && queue.isEmpty()) {
@@ -126,7 +132,7 @@ final class CompletionDispatcher {
     synchronized (this) {
       slow = deliverer;
       if (slow == null || queue.isEmpty() || stuck.size() >= MOST_STUCK) {
-        return; // its turn has not begun, or nobody waits for it
+        return; // delivery has not started, no outcome is waiting, or too many threads are blocked
       }
       stuck.add(slow);
       deliverer = null;
@@ -134,9 +140,9 @@ final class CompletionDispatcher {
     }
     LOG.warn(
         null,
-        "the callback on thread "
+        "callback on thread "
             + slow.getName()
-            + " is not through, others are told on another one: do not block in one");
+            + " has not returned; continuing on another thread. Do not block in callbacks");
     start(turn);
   }
 
@@ -147,26 +153,27 @@ final class CompletionDispatcher {
     }
     try {
       call.deliver(outcome);
-    } catch (RuntimeException | Error thrown) { // the others are told all the same
-      LOG.warn(thrown, "telling an outcome threw");
+    } catch (RuntimeException | Error thrown) { // the remaining outcomes must still be delivered
+      LOG.warn(thrown, "failed to deliver an outcome to its caller");
     }
   }
 
-  /** Tells what waits, until nothing does or another turn has taken over. */
+  /** Delivers queued outcomes until the queue is empty or another task takes over. */
   private final class Turn implements Runnable {
     private final AtomicBoolean begun = new AtomicBoolean();
 
     @Override
     public void run() {
       if (!begun.compareAndSet(false, true)) {
-        return; // an executor that refuses a task and runs it nevertheless
+        return; // the executor rejected this task but also ran it
       }
       int seen = signals.get();
       while (seen != 0) {
         deliverer = Thread.currentThread();
         for (PendingCall call = next(); call != null; call = next()) {
           complete(call);
-          completed.setOpaque(completed.getOpaque() + 1); // it only has to move
+          // a lost update is harmless: only a change matters
+          completed.setOpaque(completed.getOpaque() + 1);
         }
         boolean goesOn = stepAside();
         afterwards.run();
@@ -174,7 +181,7 @@ final class CompletionDispatcher {
       }
     }
 
-    /** Delivers no more for now; false if another turn has taken over meanwhile. */
+    /** Stops acting as the delivering thread. Returns false if another task has taken over. */
     private boolean stepAside() {
       synchronized (CompletionDispatcher.this) {
         if (owner == this) {
@@ -190,7 +197,10 @@ final class CompletionDispatcher {
       return owner == this ? queue.poll() : null;
     }
 
-    /** What is left of the signals; nobody takes over from a turn that delivers nothing. */
+    /**
+     * Returns the number of unprocessed signals. Needs no lock, because a takeover happens only
+     * during delivery.
+     */
     private int takeBack(int seen) {
       return signals.addAndGet(-seen);
     }

@@ -10,15 +10,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The links of a client: one to the node that it believes to lead, or that it reads from, and older
- * ones that still owe answers. Decides when to turn to another node; the conversation knows what
- * was sent.
+ * Chooses the node to send requests to and manages the connections for one {@link
+ * RequestDispatcher}.
+ *
+ * <p>The current connection goes to the presumed leader or to the node used for reads. Earlier
+ * connections linger while they have unanswered requests. Owned by the client loop.
  */
 final class ConnectionRouter {
-  /** So many redirects in a row for each known address, then each costs a pause. */
+  /**
+   * Consecutive redirects allowed per known address before each further redirect incurs a backoff.
+   */
   private static final int FREE_REDIRECTS = 2;
 
-  /** For so many attempt time-outs a leader is looked for among the members: an election. */
+  /**
+   * How many attempt timeouts the leader search skips failed non-members; long enough for an
+   * election.
+   */
   private static final int PATIENT_ATTEMPTS = 3;
 
   private final ClientLimits limits;
@@ -26,7 +33,7 @@ final class ConnectionRouter {
   private final ClientLoop loop;
   private final ClientCounters counters;
 
-  /** Where it would rather be, if it does not look for a leader. */
+  /** The preferred node for reads, or null if this router follows the leader. */
   private final @Nullable PreferredReadNode home;
 
   private final @Nullable StandbyConnections standby;
@@ -38,7 +45,7 @@ final class ConnectionRouter {
   private long pauseUntilNanos;
   private int redirectsInARow;
 
-  /** Which node's connection was lost since a leader has last answered. */
+  /** The address of the last lost connection. Cleared when a request succeeds. */
   private @Nullable String lost;
 
   ConnectionRouter(
@@ -78,7 +85,10 @@ final class ConnectionRouter {
     now = nowNanos;
   }
 
-  /** A call comes, and none was under way: failures that are long over lengthen no pause of its. */
+  /**
+   * Resets the backoff when a call arrives after an idle period, so that old failures do not delay
+   * it.
+   */
   void resumes() {
     if (now - pauseUntilNanos > limits.maxBackOffNanos()) {
       retries.succeeded();
@@ -89,7 +99,10 @@ final class ConnectionRouter {
     return current;
   }
 
-  /** The link to send over, or null until there is one; begins to connect if there is none. */
+  /**
+   * Returns the connection to send on, or null if none is writable yet. Starts connecting if
+   * necessary.
+   */
   @Nullable NodeConnection writable() {
     if (pauseUntilNanos - now > 0) {
       return null;
@@ -121,8 +134,8 @@ final class ConnectionRouter {
   }
 
   /**
-   * A link to the home that has not been asked yet; begins one when the reads were away for long
-   * enough.
+   * Returns the probe connection to the preferred read node if it is ready for its handshake. Opens
+   * a probe when a retry of that node is due.
    */
   @Nullable NodeConnection scoutToGreet() {
     if (home == null || current == null || current.address.equals(home.address)) {
@@ -141,12 +154,15 @@ final class ConnectionRouter {
     counters.connects.incrementAndGet();
     try {
       link.connect(transport);
-    } catch (RuntimeException refused) { // an address that is none, from a hint perhaps
+    } catch (RuntimeException refused) { // an invalid address, possibly from a leader hint
       link.closed("cannot connect: " + refused);
     }
   }
 
-  /** Says whether it is an idle one: that is greeted now, so that its first call need not wait. */
+  /**
+   * Marks the connection open. Returns true for a standby connection, which should handshake now so
+   * that its first call need not wait.
+   */
   boolean opened(NodeConnection link) {
     if (!link.closed) {
       link.open = true;
@@ -159,7 +175,10 @@ final class ConnectionRouter {
     link.writable = link.open && !link.closed;
   }
 
-  /** Its node is one of the group. If that is the home again, says which link is left for it. */
+  /**
+   * Records a successful handshake. If it was the probe of the preferred read node, switches to
+   * that node and returns the previous connection; otherwise returns null.
+   */
   @Nullable NodeConnection greeted(NodeConnection link) {
     leaders.answered(link.address);
     if (home == null || !home.arrived(link)) {
@@ -179,10 +198,12 @@ final class ConnectionRouter {
     leaders.members(news.index(), news.addresses());
   }
 
-  /** Calls were served there; {@code leads}: one of them as only a leader does. */
+  /**
+   * Records successful replies. {@code leads} is true if one of them could only come from a leader.
+   */
   void succeeded(NodeConnection link, boolean leads) {
     if (!leads && link.leaderRequest != 0) {
-      return; // the search for a leader goes on, at its pace
+      return; // the leader search continues with its current backoff
     }
     redirectsInARow = 0;
     lost = null;
@@ -199,11 +220,11 @@ final class ConnectionRouter {
     if (link == current) {
       counters.leads(link.address);
     } else if (current == null) {
-      leaders.follow(link.address, now); // given up for its silence, and it leads all the same
+      leaders.follow(link.address, now); // the node had timed out but is still the leader
     }
   }
 
-  /** Stays with this link, but lets it rest. */
+  /** Backs off without switching connections. */
   void pause() {
     pauseUntilNanos = now + retries.backOffNanos();
   }
@@ -212,10 +233,12 @@ final class ConnectionRouter {
     pauseUntilNanos = now + retries.searchNanos();
   }
 
-  /** Follows a hint at once if it can be believed; otherwise the next address has its turn. */
+  /**
+   * Follows a usable leader hint immediately; otherwise backs off and moves to the next address.
+   */
   void redirect(NodeConnection from, @Nullable String hint) {
     if (from.address.equals(hint)) {
-      pauseSearch(); // it leads, but is not ready yet
+      pauseSearch(); // the node is the leader but is not ready yet
       return;
     }
     leave(from);
@@ -226,11 +249,11 @@ final class ConnectionRouter {
     }
     counters.redirects.incrementAndGet();
     if (++redirectsInARow > FREE_REDIRECTS * leaders.addresses().size()) {
-      pause(); // they point at each other
+      pause(); // the nodes are redirecting in a cycle
     }
   }
 
-  /** The connection is gone; says whether it was the current one. */
+  /** Records a closed connection and returns whether it was the current one. */
   boolean lost(NodeConnection link) {
     link.open = false;
     link.writable = false;
@@ -242,14 +265,17 @@ final class ConnectionRouter {
       }
       return false;
     }
-    // The first time it may have been the connection alone: a hint to it is followed after a pause.
+    // After a first loss the node itself may be healthy, so follow hints to it after one backoff.
     boolean again = link.address.equals(lost);
     lost = link.address;
     turnAway(link, again ? limits.maxBackOffNanos() : 0);
     return true;
   }
 
-  /** The current link, if it owed answers, or was to open, for too long without a word. */
+  /**
+   * Returns the current connection if it has waited a full attempt timeout to open or for any
+   * reply; otherwise null.
+   */
   @Nullable NodeConnection silent() {
     NodeConnection link = current;
     return link != null
@@ -259,7 +285,10 @@ final class ConnectionRouter {
         : null;
   }
 
-  /** Gives a silent link up: hints to it come from nodes that have not noticed yet. */
+  /**
+   * Abandons an unresponsive connection. Ignores hints to its node for a while, because other nodes
+   * may not have noticed the failure.
+   */
   void giveUp(NodeConnection link) {
     leave(link);
     turnAway(link, limits.attemptTimeoutNanos());
@@ -273,7 +302,7 @@ final class ConnectionRouter {
     }
   }
 
-  /** Every address that is known. */
+  /** Returns all known addresses. */
   Collection<String> addresses() {
     return leaders.addresses();
   }
@@ -303,7 +332,7 @@ final class ConnectionRouter {
     }
   }
 
-  /** Closes the links that owe nothing any more, or owe it for too long. */
+  /** Releases lingering connections that have no unanswered requests or have timed out. */
   void dropLingering() {
     if (home != null && home.untilNextNanos(now) <= 0) {
       home.dropScout();
@@ -331,7 +360,7 @@ final class ConnectionRouter {
     lingering.clear();
   }
 
-  /** Closes all but the current link, which may linger for one last answer. */
+  /** Closes all connections except the current one, which may linger for a final reply. */
   void closeAllButCurrent() {
     closeStandby();
     lingering.forEach(NodeConnection::close);
@@ -348,12 +377,12 @@ final class ConnectionRouter {
     }
   }
 
-  /** No link is left. */
+  /** Whether no current or lingering connection remains. */
   boolean isOver() {
     return current == null && lingering.isEmpty();
   }
 
-  /** Until something is due here; {@code working}: there are calls without an outcome. */
+  /** Returns nanoseconds until the next deadline. {@code working} is true if calls are pending. */
   long untilNextNanos(boolean working) {
     long wait = home == null ? Long.MAX_VALUE : home.untilNextNanos(now);
     for (NodeConnection link : lingering) {

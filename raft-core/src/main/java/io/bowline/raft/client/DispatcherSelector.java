@@ -5,8 +5,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The conversations of one client: the one that looks for the leader, and, if it has a nearest
- * node, another one for the reads that any member serves. They share the budget and the founding.
+ * Routes each call or connection event to its dispatcher. One dispatcher follows the leader. If
+ * {@code readFrom} is set, a second handles reads that any member can serve. Both share the
+ * in-flight limits and the pinned bootstrap ID. Owned by the client loop.
  */
 final class DispatcherSelector {
   private final RequestDispatcher main;
@@ -81,7 +82,7 @@ final class DispatcherSelector {
     }
   }
 
-  /** What the one throws does not keep the other's callers waiting. */
+  /** Aborts both dispatchers, even if the first throws, so that no caller is left waiting. */
   void breakOff(String because) {
     try {
       main.breakOff(because);

@@ -8,7 +8,7 @@ import io.bowline.raft.model.Tracer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The door between a client and its tracer, which is not ours: what it throws costs one trace. */
+/** Wraps the user's tracer so that an exception from it loses only one trace. Thread-safe. */
 final class GuardedClientTracer {
   private static final GuardedLogger LOG = GuardedLogger.of(GuardedClientTracer.class);
 
@@ -21,7 +21,10 @@ final class GuardedClientTracer {
     this.group = group;
   }
 
-  /** On the caller's thread; null if the command with that outcome is not traced. */
+  /**
+   * Starts a span on the caller's thread that ends with the outcome. Returns null if the command is
+   * not traced.
+   */
   @Nullable TraceContext submitted(CompletableFuture<? extends Outcome<?>> outcome) {
     try {
       Tracer.Span span = tracer.submitted(group);
@@ -34,7 +37,10 @@ final class GuardedClientTracer {
       if (!hasThrown) {
         hasThrown = true;
         LOG.warn(
-            thrown, "the tracer of a client threw: commands go on without a trace", "group", group);
+            thrown,
+            "client tracer threw an exception: affected commands are sent without a" + " trace",
+            "group",
+            group);
       }
       return null;
     }

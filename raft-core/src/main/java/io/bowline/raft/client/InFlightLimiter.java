@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The calls and bytes that may be under way at once. Safe from any thread. */
+/** Limits the number and total size of a client's in-flight calls. Thread-safe. */
 final class InFlightLimiter {
   private final int maxRequests;
   private final long maxBytes;
@@ -17,7 +17,10 @@ final class InFlightLimiter {
     this.maxBytes = maxBytes;
   }
 
-  /** Takes room for one request; the answer is null, or why there is none. */
+  /**
+   * Reserves capacity for one request. Returns null on success, or the refusal if a limit is
+   * reached.
+   */
   @Nullable Refusal take(int length) {
     int count = requests.incrementAndGet();
     if (count > maxRequests) {
@@ -25,7 +28,7 @@ final class InFlightLimiter {
       return new Refusal.Overloaded("maxInFlight", maxRequests, count - 1L);
     }
     long sum = bytes.addAndGet(length);
-    if (sum > maxBytes && sum > length) { // one alone always has room
+    if (sum > maxBytes && sum > length) { // a single request may exceed the byte limit
       bytes.addAndGet(-length);
       requests.decrementAndGet();
       return new Refusal.Overloaded("maxInFlightBytes", maxBytes, sum - length);
@@ -33,7 +36,7 @@ final class InFlightLimiter {
     return null;
   }
 
-  /** So many calls of so many bytes in all are over. */
+  /** Releases the capacity of completed calls; {@code length} is their total size in bytes. */
   void give(int calls, long length) {
     bytes.addAndGet(-length);
     requests.addAndGet(-calls);

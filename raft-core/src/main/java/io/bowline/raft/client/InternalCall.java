@@ -4,7 +4,9 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
 
-/** A call that the client makes for itself; nobody waits for its outcome. */
+/**
+ * A handshake or session request that the client issues itself. No caller waits for its outcome.
+ */
 final class InternalCall extends PendingCall {
   InternalCall(Kind kind) {
     super(kind, ReadMode.linearizable(), Payload.EMPTY, 0, false);
@@ -17,6 +19,6 @@ final class InternalCall extends PendingCall {
 
   @Override
   void deliver(Outcome<Payload> ending) {
-    throw new AssertionError("a call of the client's own has no caller");
+    throw new AssertionError("an internal call has no caller to deliver to");
   }
 }

@@ -10,14 +10,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which addresses there are, which of them is believed to lead, and which are not to be asked.
+ * Tracks known node addresses, the presumed leader, and addresses to avoid. Holds the configured
+ * addresses, the members' addresses and a bounded number of leader hints.
  *
- * <p>An address that was given is never forgotten: it may be a name that outlives all members. But
- * one that is no member's, and has failed or was removed, is a last resort: to try it at each
- * election could cost a time-out.
+ * <p>A configured address is never dropped, because it may be a DNS name that outlives all members.
+ * However, a failed or removed non-member is tried only as a last resort, because trying it could
+ * add a timeout to every election. Owned by the client loop.
  */
 final class LeaderCache {
-  /** Learned from hints, beside the addresses given and the members'. */
+  /** Limit on addresses known only from leader hints. */
   private static final int MOST_LEARNED = 16;
 
   private final List<String> given;
@@ -25,7 +26,7 @@ final class LeaderCache {
   private final List<String> learned = new ArrayList<>();
   private final Map<String, Long> suspectUntil = new LinkedHashMap<>();
 
-  /** Have not answered when they were last asked, or were removed. */
+  /** Addresses that failed on their last attempt or were removed from the group. */
   private final Set<String> failed = new HashSet<>();
 
   private List<String> addresses;
@@ -33,10 +34,13 @@ final class LeaderCache {
   private long membersIndex = -1;
   private String target;
 
-  /** From when on every address is tried; null while a leader answers. */
+  /** When the search starts to include last-resort addresses; null while a leader is responding. */
   private @Nullable Long impatientAtNanos;
 
-  /** After {@code patienceNanos} without a leader the last resorts have their turns too. */
+  /**
+   * Creates a cache that also tries last-resort addresses after {@code patienceNanos} without a
+   * leader.
+   */
   LeaderCache(List<String> given, int first, long patienceNanos) {
     this.given = given;
     this.addresses = given;
@@ -44,22 +48,22 @@ final class LeaderCache {
     this.patienceNanos = patienceNanos;
   }
 
-  /** The address to ask. */
+  /** Returns the address to try next. */
   String target() {
     return target;
   }
 
-  /** Given or learned. */
+  /** Returns the configured, member and hinted addresses. */
   List<String> addresses() {
     return addresses;
   }
 
-  /** As a node has last told them; empty before. */
+  /** Returns the member addresses last reported by a node; empty until the first report. */
   List<String> members() {
     return members;
   }
 
-  /** The members are there since that index; a node that lags behind teaches nothing. */
+  /** Records the membership at a log index. Ignores older reports from lagging nodes. */
   void members(long index, List<String> now) {
     if (index <= membersIndex || now.isEmpty()) {
       return;
@@ -80,7 +84,10 @@ final class LeaderCache {
     suspectUntil.keySet().retainAll(all);
   }
 
-  /** Believes a hint, unless it names a node that was lately silent or gone. */
+  /**
+   * Targets the hinted address and returns true, unless there is no hint or that node failed
+   * recently.
+   */
   boolean follow(@Nullable String hint, long nowNanos) {
     if (hint == null || isSuspect(hint, nowNanos)) {
       return false;
@@ -97,7 +104,7 @@ final class LeaderCache {
     return true;
   }
 
-  /** Turns to the next address; to one that is no suspect, if there is one. */
+  /** Moves to the next address, preferring one that has not failed recently. */
   void rotate(long nowNanos) {
     if (impatientAtNanos == null) {
       impatientAtNanos = nowNanos + patienceNanos;
@@ -119,20 +126,20 @@ final class LeaderCache {
   }
 
   /**
-   * It has failed. For so long, hints to this address are not believed: the nodes that give them
-   * have not noticed yet.
+   * Marks an address as failed and ignores hints to it until the given time, because other nodes
+   * may not have noticed the failure yet.
    */
   void suspect(String address, long untilNanos) {
     suspectUntil.put(address, untilNanos);
     failed.add(address);
   }
 
-  /** A node of the group is there. */
+  /** Records that a node of the group responded at this address. */
   void answered(String address) {
     failed.remove(address);
   }
 
-  /** It answers as a leader does. */
+  /** Records that this address serves requests, which ends the search. */
   void confirmed(String address) {
     impatientAtNanos = null;
     if (!suspectUntil.isEmpty()) {

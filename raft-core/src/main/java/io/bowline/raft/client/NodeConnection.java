@@ -5,48 +5,55 @@ import io.bowline.raft.model.ClientRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One connection and what was sent over it and is not answered; tells the loop what happens. */
+/**
+ * A connection to one node, with its unanswered requests. The listener methods run on transport
+ * threads and only post events to the client loop, which owns the mutable state.
+ */
 final class NodeConnection implements ClientTransport.Listener {
   final String address;
   final CallRingBuffer inFlight = new CallRingBuffer();
 
-  /** Of the conversation with the nearest node. */
+  /** Whether this connection belongs to the dispatcher for {@code readFrom} reads. */
   final boolean isForReads;
 
-  /** Open, and the last send was taken. */
+  /** Whether the connection is open and accepted the last send. */
   boolean writable;
 
   /**
-   * Until its node shows that it leads, it gets one request for a leader at a time. Also behind a
-   * hint: that may be stale, and a new leader is spared the backlog of all clients in one instant.
+   * True until the node proves to be the leader; until then it gets one leader-only request at a
+   * time. This also applies after a hint, which may be stale, and keeps all clients from flooding a
+   * new leader at once.
    */
   boolean probing = true;
 
   /** The id of the newest request that only a leader answers; 0 if there was none. */
   long leaderRequest;
 
-  /** Its node has answered as a leader does. */
+  /** Whether the node has served a request that only a leader can serve. */
   boolean hasLed;
 
-  /** Its node has last answered that it does not lead: nothing is wrong with the link. */
+  /** Whether the node last replied {@code NotLeader}, so the connection is healthy and reusable. */
   boolean follows;
 
-  /** Under way on this link; without an answer to it nothing else is asked. */
+  /** The handshake in flight, if any. No other request is sent until it is answered. */
   @Nullable PendingCall greeting;
 
-  /** The node has said that its group is of the founding that this client talks to. */
+  /** Whether the node has confirmed the bootstrap ID that this client has pinned. */
   boolean greeted;
 
   boolean open;
   boolean closed;
 
-  /** Since when nothing was heard although something was asked; or when it began to connect. */
+  /** When the current wait for a reply began, or when connecting started. */
   long silentSinceNanos;
 
-  /** A request was given up here, and nothing was heard since: the next one ends no silence. */
+  /**
+   * Whether a request was abandoned and no reply has arrived since. If so, the next request does
+   * not restart the reply timer.
+   */
   boolean owesAnAnswer;
 
-  /** When a link that is left is closed, whatever it still owes. */
+  /** When an abandoned connection is closed even if it still has unanswered requests. */
   long lingerUntilNanos;
 
   private final ClientLoop loop;
@@ -77,7 +84,7 @@ final class NodeConnection implements ClientTransport.Listener {
     }
   }
 
-  /** Nothing is known of its node's role any more. */
+  /** Discards what was learned about the node's role. */
   void forgetRole() {
     probing = true;
     leaderRequest = 0;
@@ -85,7 +92,7 @@ final class NodeConnection implements ClientTransport.Listener {
     follows = false;
   }
 
-  /** Something is about to be asked: the silence begins, unless it has begun. */
+  /** Starts the reply timer before a send, unless it is already running. */
   void asks(long nowNanos) {
     if (inFlight.isEmpty() && !owesAnAnswer) {
       silentSinceNanos = nowNanos;
@@ -97,7 +104,7 @@ final class NodeConnection implements ClientTransport.Listener {
     owesAnAnswer = false;
   }
 
-  /** Not open yet, or something asked is not answered. */
+  /** Whether the connection is still opening or has unanswered requests. */
   boolean isWaiting() {
     return !open || !inFlight.isEmpty();
   }

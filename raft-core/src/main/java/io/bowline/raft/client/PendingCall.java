@@ -8,9 +8,8 @@ import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.TraceContext;
 import org.jspecify.annotations.Nullable;
 
-/** One request until it has an outcome; all but the final fields belong to the loop. */
+/** The state of a request until it has an outcome. The client loop owns all non-final fields. */
 abstract class PendingCall implements ClientLoop.Event {
-  /** The kinds of calls. */
   enum Kind {
     COMMAND,
     QUERY,
@@ -25,36 +24,41 @@ abstract class PendingCall implements ClientLoop.Event {
   final Payload payload;
   final long deadlineNanos;
 
-  /** Of a query; all other calls need the leader, as the default mode does. */
+  /**
+   * The read mode of a query. Other calls use the default mode, because they also need the leader.
+   */
   final ReadMode mode;
 
-  /** Somebody waits for it in a blocking call: completed by the loop, not by the executor. */
+  /**
+   * Whether a caller is blocked on this call. If so, the loop completes it without the callback
+   * executor.
+   */
   final boolean waitedFor;
 
-  /** A command's own, from its first attempt on; every retry has the same (thesis §6.3). */
+  /** A command's session, assigned on its first attempt and reused by every retry (thesis §6.3). */
   @Nullable ClientSession session;
 
   long sequence;
 
-  /** Of the opening of a session: what names it beside its index, the same in all retries. */
+  /** The key of the session that this call opens. Every retry uses the same key. */
   @Nullable SessionKey opens;
 
-  /** Attempts that were sent and not certainly refused: with any, it may have been applied. */
+  /** Attempts sent and not definitely refused. If positive, the command may have been applied. */
   int uncertain;
 
-  /** Its latest attempt: where, under which id, when; no link while it waits to be sent. */
+  /** The connection of the latest attempt, or null while the call waits to be sent. */
   @Nullable NodeConnection link;
 
   long linkId;
   long sentNanos;
 
-  /** How often it was sent. */
+  /** Number of times that the call was sent. */
   int attempts;
 
-  /** Of a query for at least an index: how far the node was that has answered last. */
+  /** For an {@code AtLeast} query, the last refusal, which reports how far the node had applied. */
   Refusal.@Nullable NotYet notYet;
 
-  /** Of a command that is traced; set before the loop sees it. */
+  /** The trace context of a traced command. Set before the call is posted to the loop. */
   @Nullable TraceContext trace;
 
   @Nullable Outcome<Payload> outcome;
@@ -77,20 +81,22 @@ abstract class PendingCall implements ClientLoop.Event {
     conversations.of(this).accept(this);
   }
 
-  /** Only a leader answers it, so its answer shows who leads. */
+  /**
+   * Whether only the leader can serve this call, so that a successful reply identifies the leader.
+   */
   boolean needsLeader() {
     return mode.needsLeader();
   }
 
   /**
-   * When to ask the same node again, though it answers others: it is more likely slow than
-   * forgetful, so each time takes twice as long as the one before.
+   * Returns when to resend this call to a node that is answering other requests. The delay doubles
+   * with each attempt, because the request is more likely slow than lost.
    */
   long repeatAtNanos(long attemptTimeoutNanos) {
     return sentNanos + (attemptTimeoutNanos << Math.min(attempts, MOST_DOUBLINGS));
   }
 
-  /** Asked by the client itself: no deadline, no caller. */
+  /** Whether the client issued this call itself. Such a call has no deadline and no caller. */
   boolean isOwn() {
     return false;
   }
@@ -103,6 +109,6 @@ abstract class PendingCall implements ClientLoop.Event {
     return kind == Kind.COMMAND && uncertain > 0;
   }
 
-  /** Hands the outcome to the caller; called once, outside the loop's own work. */
+  /** Passes the outcome to the caller. Called once, never in the middle of dispatching. */
   abstract void deliver(Outcome<Payload> ending);
 }

@@ -9,14 +9,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands and queries of one conversation that have no outcome, and how they end without an
- * answer.
+ * Tracks one dispatcher's commands and queries until they complete, and decides their outcome on
+ * refusal, timeout or close. Owned by the client loop.
  */
 final class PendingCallTracker {
   private final long timeoutNanos;
   private final InFlightLimiter budget;
 
-  /** In the order of their deadlines. */
   private final CallDeadlineQueue calls = new CallDeadlineQueue();
 
   private List<PendingCall> ended = new ArrayList<>();
@@ -31,7 +30,7 @@ final class PendingCallTracker {
     calls.add(call);
   }
 
-  /** The one whose deadline is next. */
+  /** Returns the call with the earliest deadline, or null. */
   @Nullable PendingCall first() {
     return calls.first();
   }
@@ -51,12 +50,16 @@ final class PendingCallTracker {
     ended.add(call);
   }
 
-  /** A refusal speaks for the whole call only if no earlier attempt may have had an effect. */
+  /**
+   * Completes a refused call. The outcome is {@code Unknown} if an earlier attempt may have been
+   * applied.
+   */
   void refuse(PendingCall call, Refusal refusal, @Nullable NodeId leader) {
     end(
         call,
         call.mayHaveBeenApplied()
-            ? new Outcome.Unknown<>("an earlier attempt was not answered; then " + refusal)
+            ? new Outcome.Unknown<>(
+                "an earlier attempt was not answered, and the retry was refused: " + refusal)
             : new Outcome.NotCommitted<>(refusal, leader));
   }
 
@@ -67,10 +70,11 @@ final class PendingCallTracker {
   }
 
   /**
-   * Ends those whose deadline has passed.
+   * Completes the calls whose deadline has passed.
    *
-   * @param trouble what went wrong last
-   * @param turnedAway which group was found instead: that says more than that time ran out
+   * @param trouble the most recent failure
+   * @param turnedAway a wrong-group refusal, which is more informative than a timeout and replaces
+   *     it
    */
   void endOverdue(long now, Object trouble, @Nullable Refusal turnedAway, @Nullable NodeId leader) {
     for (PendingCall first = calls.first();
@@ -87,7 +91,7 @@ final class PendingCallTracker {
     }
   }
 
-  /** The client is closed. */
+  /** Completes all calls because the client is closed. */
   void giveUpAll(String because, @Nullable NodeId leader) {
     for (PendingCall call = calls.first(); call != null; call = calls.first()) {
       end(
@@ -98,7 +102,10 @@ final class PendingCallTracker {
     }
   }
 
-  /** Their room is free from now on: before any of their callers is told. */
+  /**
+   * Returns the completed calls. Releases their capacity first, so that their callbacks can submit
+   * again.
+   */
   List<PendingCall> takeEnded() {
     if (ended.isEmpty()) {
       return List.of();

@@ -9,8 +9,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which founding of its group a client talks to: that of the first node that answered, for good
- * (identity 20). And which nodes have turned it away since a leader answered it.
+ * Pins a client permanently to the bootstrap ID of the first node that answers (identity 20). Also
+ * tracks the nodes that reported a different or missing group since the last successful request.
+ * Owned by the client loop.
  */
 final class PinnedGroupIdentity {
   private final Set<String> turnedAwayBy = new HashSet<>();
@@ -26,7 +27,8 @@ final class PinnedGroupIdentity {
   }
 
   /**
-   * For another conversation of the same client: one founding, but each is turned away by itself.
+   * Returns an instance for the client's other dispatcher, which shares the ID but tracks
+   * rejections separately.
    */
   PinnedGroupIdentity sibling() {
     return new PinnedGroupIdentity(founding);
@@ -36,7 +38,10 @@ final class PinnedGroupIdentity {
     return founding.get();
   }
 
-  /** Takes the first founding it is told; says whether this is that one. */
+  /**
+   * Pins the ID if it is the first one seen. Returns a refusal if it differs from the pinned ID,
+   * otherwise null.
+   */
   @Nullable Refusal meet(FoundingId here) {
     FoundingId asked = founding.get();
     if (asked == null) {
@@ -55,13 +60,13 @@ final class PinnedGroupIdentity {
     turnedAwayBy.remove(address);
   }
 
-  /** A leader answered, or all that waited have been told. */
+  /** Forgets all rejections, after a request succeeded or all pending calls were refused. */
   void forgive() {
     refusal = null;
     turnedAwayBy.clear();
   }
 
-  /** The last refusal; {@code null} if none came since a leader answered. */
+  /** Returns the last rejection, or null if there was none since they were cleared. */
   @Nullable Refusal refusal() {
     return refusal;
   }

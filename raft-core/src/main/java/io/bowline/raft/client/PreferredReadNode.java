@@ -3,12 +3,14 @@ package io.bowline.raft.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node that a client would rather read from, and when to try it again after it was left. The
- * reads stay where they are until a link to it, the scout, has been greeted: a node that is still
- * down or silent delays none of them.
+ * Decides when to return to the {@code readFrom} node after reads have failed over.
+ *
+ * <p>The node is retried after 2 attempt timeouts, doubling up to 32. Reads move back only after a
+ * probe connection completes its handshake, so a node that is still down delays no read. Owned by
+ * the client loop.
  */
 final class PreferredReadNode {
-  /** The first absence, in attempt time-outs; it doubles until a read is served there again. */
+  /** The first retry delay, in attempt timeouts. It doubles until the node serves a read again. */
   private static final int AWAY_ATTEMPTS = 2;
 
   private static final int MOST_DOUBLINGS = 4;
@@ -25,7 +27,7 @@ final class PreferredReadNode {
     this.attemptTimeoutNanos = attemptTimeoutNanos;
   }
 
-  /** Whether it is time for a scout; asked while the reads go elsewhere. */
+  /** Whether a probe connection should be opened now. Called while reads go to another node. */
   boolean isDue(long now) {
     if (scout != null) {
       return false;
@@ -46,7 +48,9 @@ final class PreferredReadNode {
     return scout;
   }
 
-  /** Whether this link, which was greeted, is the scout; it is none any more. */
+  /**
+   * Ends the probe and returns true if this connection, whose handshake completed, is the probe.
+   */
   boolean arrived(NodeConnection link) {
     boolean isScout = link == scout;
     if (isScout) {
@@ -55,13 +59,15 @@ final class PreferredReadNode {
     return isScout;
   }
 
-  /** A read was answered there. */
+  /** Resets the retry delay after the node has served a read. */
   void served() {
     absences = 0;
     returnAtNanos = null;
   }
 
-  /** Until the scout has had its time. */
+  /**
+   * Returns nanoseconds until the probe times out, or {@code Long.MAX_VALUE} if there is no probe.
+   */
   long untilNextNanos(long now) {
     return scout == null ? Long.MAX_VALUE : scout.silentSinceNanos + attemptTimeoutNanos - now;
   }

@@ -17,31 +17,31 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client of one group, from outside its nodes: finds the leader, follows it, and retries within
- * one deadline. Safe from any thread; nothing blocks but the methods that say so.
+ * A remote client of one Raft group. It finds the leader, follows leader changes, and retries each
+ * call until its deadline. Thread-safe; only the {@code AndWait} methods block.
  *
- * <p>Each client has one session (thesis §6.3), which it opens with its first command. A command
- * keeps its number in the session through all retries, so it is applied at most once, whatever gets
- * lost on the way. The answers are three, see {@link Outcome}: {@code NotCommitted} only if it
- * certainly never will be applied; {@code Unknown} if time ran out while that was not certain.
+ * <p>The client opens a session with its first command (thesis §6.3). A command keeps its sequence
+ * number across retries, so it is applied at most once even if messages are lost. Its {@link
+ * Outcome} is {@code Committed}, {@code NotCommitted} if it will definitely never be applied, or
+ * {@code Unknown} if the client could not find out in time.
  *
- * <p>Commands of one client may be applied in another order than they were submitted in, where
- * retries overtake each other: a caller that needs an order waits for the outcome before the next.
+ * <p>Retries can reorder a client's commands. If order matters, wait for each outcome before
+ * submitting the next command.
  *
- * @param <C> the embedder's commands and queries
- * @param <R> the embedder's replies
+ * @param <C> the application's command and query type
+ * @param <R> the application's reply type
  */
 public final class RaftClient<C, R> implements AutoCloseable {
   /**
-   * Counts of the things that a client has done so far.
+   * A client's statistics since it was opened.
    *
-   * @param attempts requests sent, each retry counted
-   * @param retries of these, those of a command or query that had been sent before
-   * @param redirects times a node named another as leader and the client followed
-   * @param connects connections begun
+   * @param attempts requests sent, including retries
+   * @param retries requests that repeated an earlier attempt
+   * @param redirects leader hints followed
+   * @param connects connection attempts
    * @param sessions sessions opened
    * @param inFlight commands and queries that have no outcome yet
-   * @param leader the address that answered last as a leader does, if any
+   * @param leader the address of the last known leader, or null
    */
   public record Stats(
       long attempts,
@@ -81,9 +81,9 @@ public final class RaftClient<C, R> implements AutoCloseable {
   }
 
   /**
-   * Begins the making of a client.
+   * Creates a client builder.
    *
-   * @return a builder with all defaults
+   * @return a builder with default settings
    */
   public static RaftClientBuilder<?, ?> builder() {
     return new RaftClientBuilder<>();
@@ -92,21 +92,22 @@ public final class RaftClient<C, R> implements AutoCloseable {
   /**
    * Submits a command, to be applied at most once.
    *
-   * <p>A reply that does not decode ends {@link Outcome.Unknown} with what the codec threw: the
-   * command was applied all the same. A command that does not encode ends {@link
-   * Outcome.NotCommitted}.
+   * <p>If the command cannot be encoded, the outcome is {@link Outcome.NotCommitted}. If the reply
+   * cannot be decoded, the outcome is {@link Outcome.Unknown} with the codec's error, although the
+   * command was applied.
    *
-   * <p>One that is refused for want of room ({@code maxInFlight}, {@code maxInFlightBytes}) has
-   * ended when this method returns. A callback that submits it again at once calls itself, until
-   * the stack is full: let it pause first.
+   * <p>If {@code maxInFlight} or {@code maxInFlightBytes} is exceeded, the returned future is
+   * already complete. A callback must delay before resubmitting, or it recurses until the stack
+   * overflows.
    *
-   * @param command encoded once, before this method returns; may be changed afterwards
-   * @return completes once and never exceptionally, at the latest after the client's timeout, on
-   *     the callback executor. A callback may call this client and close it, and must not block:
-   *     one that waits for an outcome of this client gets an {@code IllegalStateException}, behind
-   *     one that waits for something else the other outcomes are told on another thread 100 ms
-   *     later
-   * @throws CommandTooLargeException if it encodes to over {@code maxCommandBytes}
+   * <p>Callbacks may use and close this client but must not block. Waiting for this client's
+   * outcomes in a callback throws {@code IllegalStateException}. If a callback blocks on anything
+   * else, another thread delivers the remaining outcomes after 100 ms.
+   *
+   * @param command encoded once before this method returns; may be modified afterwards
+   * @return a future that completes on the callback executor within the client's timeout, never
+   *     exceptionally
+   * @throws CommandTooLargeException if the encoded command exceeds {@code maxCommandBytes}
    */
   public CompletableFuture<Outcome<R>> submit(C command) {
     return ask(PendingCall.Kind.COMMAND, ReadMode.linearizable(), command, false);
@@ -115,11 +116,11 @@ public final class RaftClient<C, R> implements AutoCloseable {
   /**
    * Submits a command and waits for its outcome.
    *
-   * @param command encoded once; may be changed afterwards
-   * @return its outcome, at the latest after the client's timeout
-   * @throws CommandTooLargeException if it encodes to over {@code maxCommandBytes}
-   * @throws InterruptedException if interrupted while it waits; the command goes on
-   * @throws IllegalStateException in a callback of this client: it would wait for itself
+   * @param command encoded once; may be modified afterwards
+   * @return the outcome, within the client's timeout
+   * @throws CommandTooLargeException if the encoded command exceeds {@code maxCommandBytes}
+   * @throws InterruptedException if interrupted while waiting; the command is not cancelled
+   * @throws IllegalStateException if called from a callback of this client
    */
   public Outcome<R> submitAndWait(C command) throws InterruptedException {
     refuseInCallback();
@@ -127,54 +128,53 @@ public final class RaftClient<C, R> implements AutoCloseable {
   }
 
   /**
-   * Asks a question that changes nothing; linearizable: the answer is of a state at least as new as
-   * everything that was acknowledged, to anybody, before the call.
+   * Runs a linearizable read-only query. The result reflects every write that was acknowledged to
+   * any client before this call.
    *
-   * @param query encoded before this method returns; may be changed afterwards
-   * @return completes once and never exceptionally, at the latest after the client's timeout, on
-   *     the callback executor, which must not be blocked, see {@link #submit}; never {@code
-   *     Unknown}
+   * @param query encoded before this method returns; may be modified afterwards
+   * @return a future that completes within the client's timeout, never exceptionally and never with
+   *     {@code Unknown}; the callback rules of {@link #submit} apply
    */
   public CompletableFuture<Outcome<R>> query(C query) {
     return query(query, ReadMode.linearizable());
   }
 
   /**
-   * Asks a question that changes nothing, of a state as new as the mode says. A mode that needs the
-   * leader goes there, any other to the node of {@link RaftClientBuilder#readFrom}, or without one
-   * to the node that the client talks to.
+   * Runs a read-only query with the given consistency. If the mode does not need the leader, the
+   * query goes to the {@link RaftClientBuilder#readFrom} node, or by default to the client's
+   * current node.
    *
-   * @param query encoded before this method returns; may be changed afterwards
-   * @param mode how new the answer must be
-   * @return as of {@link #query(Object)}. Refused with {@code NotYet} at the timeout if the index
-   *     asked for was not reached, at once with {@code OtherFounding} if it is of another founding,
-   *     and with {@code Invalid} for a lease in a group without leases
+   * @param query encoded before this method returns; may be modified afterwards
+   * @param mode the required consistency
+   * @return a future as for {@link #query(Object)}. The refusal is {@code NotYet} if the requested
+   *     index is not reached by the timeout, {@code OtherFounding} (immediately) if the index
+   *     belongs to a different bootstrap ID, or {@code Invalid} for a lease read in a group without
+   *     leases
    */
   public CompletableFuture<Outcome<R>> query(C query, ReadMode mode) {
     return ask(PendingCall.Kind.QUERY, Objects.requireNonNull(mode, "mode"), query, false);
   }
 
   /**
-   * Asks a question that changes nothing and waits for the answer, see {@link #query(Object)}.
+   * The blocking form of {@link #query(Object)}.
    *
-   * @param query encoded once; may be changed afterwards
-   * @return its outcome, at the latest after the client's timeout; never {@code Unknown}
-   * @throws InterruptedException if interrupted while it waits
-   * @throws IllegalStateException in a callback of this client: it would wait for itself
+   * @param query encoded once; may be modified afterwards
+   * @return the outcome, within the client's timeout; never {@code Unknown}
+   * @throws InterruptedException if interrupted while waiting
+   * @throws IllegalStateException if called from a callback of this client
    */
   public Outcome<R> queryAndWait(C query) throws InterruptedException {
     return queryAndWait(query, ReadMode.linearizable());
   }
 
   /**
-   * Asks a question that changes nothing and waits for the answer, see {@link #query(Object,
-   * ReadMode)}.
+   * The blocking form of {@link #query(Object, ReadMode)}.
    *
-   * @param query encoded once; may be changed afterwards
-   * @param mode how new the answer must be
-   * @return its outcome, at the latest after the client's timeout; never {@code Unknown}
-   * @throws InterruptedException if interrupted while it waits
-   * @throws IllegalStateException in a callback of this client: it would wait for itself
+   * @param query encoded once; may be modified afterwards
+   * @param mode the required consistency
+   * @return the outcome, within the client's timeout; never {@code Unknown}
+   * @throws InterruptedException if interrupted while waiting
+   * @throws IllegalStateException if called from a callback of this client
    */
   public Outcome<R> queryAndWait(C query, ReadMode mode) throws InterruptedException {
     refuseInCallback();
@@ -182,19 +182,20 @@ public final class RaftClient<C, R> implements AutoCloseable {
   }
 
   /**
-   * What it did so far.
+   * Returns this client's statistics.
    *
-   * @return a copy, not of one instant
+   * @return a copy of the counters, which are not read atomically
    */
   public Stats stats() {
     return counters.snapshot(budget.requests());
   }
 
   /**
-   * Ends what is under way ({@code Unknown} if it may have been applied, {@code NotCommitted}
-   * otherwise), tells the leader that the session is done with, if a connection is up, and closes
-   * its connections when it has heard of it or the attempt's time is over; the transport stays
-   * open. Returns without waiting. A second call does nothing.
+   * Closes the client without blocking. Idempotent.
+   *
+   * <p>Pending calls complete as {@code Unknown} if they may have been applied, otherwise as {@code
+   * NotCommitted}. If connected, the client asks the leader to close its session, and disconnects
+   * after the reply or one attempt timeout. The transport stays open.
    */
   @Override
   public void close() {
@@ -212,7 +213,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
       return refused(new Refusal.Invalid(named(codec) + " threw on encode: " + told(thrown)));
     }
     if (bytes == null) {
-      return refused(new Refusal.Invalid(named(codec) + " encoded to null: return no bytes"));
+      return refused(
+          new Refusal.Invalid(named(codec) + " encoded to null: return an empty array instead"));
     }
     if (bytes.length > limits.maxCommandBytes()) {
       throw new CommandTooLargeException(bytes.length, limits.maxCommandBytes());
@@ -240,7 +242,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
     return "codec " + codec.getClass().getName();
   }
 
-  /** An exception of foreign code is foreign too. */
+  /** Describes an exception from user code, whose {@code toString} may itself throw. */
   private static String told(Throwable thrown) {
     try {
       return thrown.toString();
@@ -257,11 +259,11 @@ public final class RaftClient<C, R> implements AutoCloseable {
     try {
       return future.get();
     } catch (ExecutionException never) {
-      throw new AssertionError("an outcome is never exceptional", never);
+      throw new AssertionError("an outcome future must not complete exceptionally", never);
     }
   }
 
-  /** A future that does not let a callback of its client wait for it: it would wait for itself. */
+  /** A future that rejects blocking from its client's callbacks, which could deadlock. */
   private static final class Answer<T> extends CompletableFuture<T> {
     private final ClientLoop loop;
 
@@ -300,7 +302,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
     }
   }
 
-  /** A caller's question and the future that it waits with. */
+  /** An application's command or query, with the future for its outcome. */
   private static final class Question<R> extends PendingCall {
     final CompletableFuture<Outcome<R>> future;
     private final Codec<R> codec;
@@ -338,7 +340,10 @@ public final class RaftClient<C, R> implements AutoCloseable {
       return new Outcome.Unknown<>(((Outcome.Unknown<Payload>) ending).reason());
     }
 
-    /** A command was applied whatever its reply says; of a query nothing is left. */
+    /**
+     * Returns the outcome for a reply that cannot be decoded. A command was applied, so it must not
+     * be reported as {@code NotCommitted}; a query had no effect.
+     */
     private Outcome<R> undecodable(long index, Throwable thrown) {
       String reason = named(codec) + " threw on the reply of index " + index + ": " + told(thrown);
       return kind == Kind.COMMAND

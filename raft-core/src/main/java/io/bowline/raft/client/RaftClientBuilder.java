@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link RaftClient}. Not for use by several threads.
+ * Configures and opens a {@link RaftClient}. Not thread-safe.
  *
- * @param <C> the embedder's commands and queries
- * @param <R> the embedder's replies
+ * @param <C> the application's command and query type
+ * @param <R> the application's reply type
  */
 public final class RaftClientBuilder<C, R> {
   private static final Duration SHORTEST = Duration.ofMillis(1);
@@ -47,9 +47,9 @@ public final class RaftClientBuilder<C, R> {
   RaftClientBuilder() {}
 
   /**
-   * The group to talk to; required.
+   * Sets the group to connect to. Required.
    *
-   * @param value its id
+   * @param value the group ID
    * @return this builder
    */
   public RaftClientBuilder<C, R> group(GroupId value) {
@@ -58,10 +58,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * How commands and queries become bytes; required.
+   * Sets the codec for commands and queries. Required.
    *
-   * @param codec called from any thread
-   * @param <D> the embedder's commands and queries
+   * @param codec a thread-safe codec
+   * @param <D> the application's command and query type
    * @return this builder
    */
   @SuppressWarnings("unchecked") // the codecs alone decide what C and R are
@@ -71,10 +71,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * How bytes become replies; required.
+   * Sets the codec for replies. Required.
    *
-   * @param codec called from any thread
-   * @param <S> the embedder's replies
+   * @param codec a thread-safe codec
+   * @param <S> the application's reply type
    * @return this builder
    */
   @SuppressWarnings("unchecked") // the codecs alone decide what C and R are
@@ -84,9 +84,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Some nodes of the group; the others are learned. At least one.
+   * Sets the addresses of one or more nodes. The client discovers the other members from them.
+   * Required.
    *
-   * @param values each {@code host:port}
+   * @param values addresses as {@code host:port}
    * @return this builder
    */
   public RaftClientBuilder<C, R> addresses(List<String> values) {
@@ -95,10 +96,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * The nearest node, a follower or learner as well: the queries that any member serves go there,
-   * over a connection of their own. While it is down, silent, cut off from its leader or behind,
-   * they go to another node, and come back later. By default they go to whichever node the client
-   * talks to, mostly the leader.
+   * Sets the preferred node, which may be a follower or learner, for queries that do not need the
+   * leader. They use a separate connection. While that node is down, unresponsive, partitioned from
+   * the leader or lagging, they fail over to another node. By default they go to the client's
+   * current node, usually the leader.
    *
    * @param address {@code host:port}; need not be one of {@link #addresses}
    * @return this builder
@@ -109,13 +110,12 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Whether the client stays connected to all members, not to the leader alone; on by default. When
-   * the leader changes it then asks the next one at once. Without it all clients connect anew at
-   * that moment, which takes longer than a hand-over does. It costs an idle connection to each
-   * member, and while the client is in use an attempt to connect to each one that is down, every
-   * one to two {@link #attemptTimeout}s.
+   * Sets whether the client keeps idle connections to all members, so that it can reach a new
+   * leader immediately. Enabled by default. Otherwise all clients reconnect when the leader
+   * changes, which takes longer than a leadership transfer. While in use, the client redials each
+   * unreachable member every one to two {@link #attemptTimeout}s.
    *
-   * @param value whether it does
+   * @param value true to keep standby connections
    * @return this builder
    */
   public RaftClientBuilder<C, R> standby(boolean value) {
@@ -124,9 +124,9 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * How to reach nodes; required.
+   * Sets the transport. Required.
    *
-   * @param value may be shared by many clients; stays open when this one is closed
+   * @param value may be shared by many clients; closing the client does not close it
    * @return this builder
    */
   public RaftClientBuilder<C, R> transport(ClientTransport value) {
@@ -135,10 +135,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Clock, timers and threads; by default a few daemon threads that all clients of the process
-   * share.
+   * Sets the clock, timers and threads. By default all clients in the process share a few daemon
+   * threads.
    *
-   * @param value may be shared by many clients; stays open when this one is closed
+   * @param value may be shared by many clients; closing the client does not close it
    * @return this builder
    */
   public RaftClientBuilder<C, R> environment(ClientEnvironment value) {
@@ -147,11 +147,11 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Where futures complete, one after the other; the environment's executor by default. With {@code
-   * Runnable::run} it is whichever thread is at work for the client, often the transport's: less
-   * latency, but a callback that takes long holds up all of the transport's connections.
+   * Sets the executor that completes futures, one at a time. Defaults to the environment's
+   * executor. With {@code Runnable::run}, callbacks often run on a transport thread: latency is
+   * lower, but a slow callback stalls all of the transport's connections.
    *
-   * @param value must run what it is given, at once or later
+   * @param value must eventually run every task that it accepts
    * @return this builder
    */
   public RaftClientBuilder<C, R> callbackExecutor(Executor value) {
@@ -160,9 +160,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Traces commands, together with the hosts' tracers; none by default.
+   * Sets the tracer that starts traces for commands; the hosts' tracers continue them. None by
+   * default.
    *
-   * @param value asked at each command, on its caller's thread
+   * @param value called for each command on the submitting thread
    * @return this builder
    */
   public RaftClientBuilder<C, R> tracer(Tracer value) {
@@ -171,10 +172,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * How long a call may take, everything included: connecting, opening the session, elections,
-   * retries. 10 s by default; 1 ms to 24 h.
+   * Sets the total time limit of a call, including connecting, opening the session, elections and
+   * retries.
    *
-   * @param value the one deadline of a call
+   * @param value 1 ms to 24 h; 10 s by default
    * @return this builder
    */
   public RaftClientBuilder<C, R> timeout(Duration value) {
@@ -183,10 +184,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * How long a node may be silent before another one is asked, and a single request unanswered
-   * before it is sent again. 1 s by default; 1 ms to 24 h.
+   * Sets how long a node may be unresponsive before the client tries another. It is also the base
+   * delay for resending a single unanswered request, and should be at least the election timeout.
    *
-   * @param value best not under the election timeout
+   * @param value 1 ms to 24 h; 1 s by default
    * @return this builder
    */
   public RaftClientBuilder<C, R> attemptTimeout(Duration value) {
@@ -195,12 +196,11 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * The pause after a failure that names no leader: from {@code first}, doubling, to {@code most},
-   * each with jitter; while a leader is looked for it doubles at every third node that is asked. 10
-   * ms and 200 ms by default; 1 ms to 24 h.
+   * Sets the exponential backoff, with jitter, after a failure without a leader hint. The delay
+   * doubles after each failure, or after every third node during a leader search.
    *
-   * @param first the shortest pause
-   * @param most the longest pause
+   * @param first the initial delay, 1 ms to 24 h; 10 ms by default
+   * @param most the maximum delay, from the initial delay to 24 h; 200 ms by default
    * @return this builder
    */
   public RaftClientBuilder<C, R> backOff(Duration first, Duration most) {
@@ -210,10 +210,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * How many calls may be without an outcome; more end {@code NotCommitted(Overloaded)} at once.
-   * 2,048 by default; 1 to 1,048,576. Keep it under {@code maxRepliesPerSession} of the group.
+   * Limits the number of pending calls. Further calls complete immediately as {@code
+   * NotCommitted(Overloaded)}. Keep it below the group's {@code maxRepliesPerSession}.
    *
-   * @param value calls
+   * @param value 1 to 1,048,576; 2,048 by default
    * @return this builder
    */
   public RaftClientBuilder<C, R> maxInFlight(int value) {
@@ -222,10 +222,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * How many bytes the calls without an outcome may hold; more end {@code NotCommitted(Overloaded)}
-   * at once. 64 MiB by default; from 1.
+   * Limits the total encoded size of pending calls. Further calls complete immediately as {@code
+   * NotCommitted(Overloaded)}.
    *
-   * @param value bytes
+   * @param value bytes, at least 1; 64 MiB by default
    * @return this builder
    */
   public RaftClientBuilder<C, R> maxInFlightBytes(long value) {
@@ -234,10 +234,9 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * What a command or query may encode to; the group's own limit. 4 MiB by default; 1 byte to 64
-   * MiB.
+   * Limits the encoded size of one command or query. Set it to the group's limit.
    *
-   * @param value bytes
+   * @param value bytes, 1 to 64 MiB; 4 MiB by default
    * @return this builder
    */
   public RaftClientBuilder<C, R> maxCommandBytes(int value) {
@@ -246,10 +245,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Makes the client; it connects when it is first asked something.
+   * Opens the client, which connects on its first call.
    *
    * @return an open client
-   * @throws ConfigException names everything that is missing or out of its range
+   * @throws ConfigException listing every missing or invalid setting
    */
   @SuppressWarnings("unchecked") // the codecs alone decide what C and R are
   public RaftClient<C, R> open() {
@@ -269,10 +268,10 @@ public final class RaftClientBuilder<C, R> {
 
   private void check() {
     Problems problems = new Problems("RaftClient");
-    problems.given("group", group, "name the group to talk to");
-    problems.given("commands", commands, "give the codec of commands and queries");
-    problems.given("replies", replies, "give the codec of replies");
-    problems.given("transport", transport, "give a ClientTransport");
+    problems.given("group", group, "set the ID of the group to connect to");
+    problems.given("commands", commands, "set the codec for commands and queries");
+    problems.given("replies", replies, "set the codec for replies");
+    problems.given("transport", transport, "set a ClientTransport");
     problems.unless(
         addresses != null
             && !addresses.isEmpty()
@@ -281,7 +280,7 @@ public final class RaftClientBuilder<C, R> {
         addresses);
     problems.unless(
         readFrom == null || !readFrom.isBlank(),
-        "readFrom='%s' must be a host:port; leave it out to read where the client writes",
+        "readFrom='%s' must be a host:port; omit it to send reads and writes to the" + " same node",
         String.valueOf(readFrom));
     checkAddresses(problems);
     problems.within("timeout", timeout, SHORTEST, LONGEST);
@@ -290,7 +289,7 @@ public final class RaftClientBuilder<C, R> {
     if (problems.within("maxBackOff", maxBackOff, SHORTEST, LONGEST) && isPause) {
       problems.unless(
           backOff.compareTo(maxBackOff) <= 0,
-          "backOff=%s is over maxBackOff=%s: the first pause is the shortest",
+          "backOff=%s is over maxBackOff=%s: lower the initial delay or raise the " + "maximum",
           backOff,
           maxBackOff);
     }

@@ -14,12 +14,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what a client sends, what it sends again, and when it gives up. Run by one thread at a
- * time, see {@link ClientLoop}.
+ * Sends a client's requests, handles the replies, and decides when to retry or give up. Owned by
+ * the {@link ClientLoop}.
  *
- * <p>A command's attempt is uncertain from its send to its certain refusal. Without one, the
- * command ends {@code NotCommitted}, with one, {@code Unknown}: silence is never taken for a
- * refusal.
+ * <p>The transport delivers each attempt at most once. An attempt is uncertain from when it is sent
+ * until it is definitely refused; a missing reply is never treated as a refusal. A failed command
+ * completes as {@code Unknown} if any attempt is uncertain, otherwise as {@code NotCommitted}.
  */
 final class RequestDispatcher {
   private final ClientLimits limits;
@@ -35,12 +35,12 @@ final class RequestDispatcher {
   private @Nullable ClientSession session;
   private @Nullable PendingCall opening;
 
-  /** A courtesy: a session that is not closed expires. */
+  /** The request to close the session. Best effort, because an unclosed session expires. */
   private @Nullable PendingCall closing;
 
   private @Nullable NodeId leader;
 
-  /** What went wrong last, for the outcome of a call that runs out of time. */
+  /** The most recent failure, reported in the outcome of a call that times out. */
   private Object trouble = "no node was reached";
 
   private @Nullable String closedBecause;
@@ -85,7 +85,7 @@ final class RequestDispatcher {
     }
   }
 
-  /** What is due and what can be sent, after the events of a round. */
+  /** Handles timeouts and sends queued requests. Runs after the events of each loop iteration. */
   void proceed() {
     pending.endOverdue(now, trouble, pinned.refusal(), leader);
     queue.trim();
@@ -95,7 +95,7 @@ final class RequestDispatcher {
     }
     NodeConnection silent = route.silent();
     if (silent != null) {
-      trouble = silent.address + " was silent";
+      trouble = silent.address + " did not respond";
       queue.repeatAll(silent);
       route.giveUp(silent);
     }
@@ -134,7 +134,7 @@ final class RequestDispatcher {
     return pending.takeEnded();
   }
 
-  // Links.
+  // Connection events.
 
   void opened(NodeConnection link) {
     if (route.opened(link)) {
@@ -148,12 +148,12 @@ final class RequestDispatcher {
 
   void lost(NodeConnection link, String reason) {
     if (route.lost(link)) {
-      trouble = link.address + " was lost: " + reason;
+      trouble = "the connection to " + link.address + " was lost: " + reason;
       queue.repeatAll(link);
     }
   }
 
-  // Answers.
+  // Reply handling.
 
   void answered(NodeConnection link, List<ClientReply> replies) {
     link.heard(now);
@@ -209,13 +209,19 @@ final class RequestDispatcher {
     endIfTurnedAwayByAll();
   }
 
-  /** Then no other node is further; the members may know it by another name than this client. */
+  /**
+   * Whether the refusal came from the leader, in which case no other node is further ahead. The
+   * members may know the leader by a different address than this client does.
+   */
   private static boolean isAtLeader(NodeConnection link, ClientReply.Refused refused) {
     String hint = refused.leaderAddress();
     return hint != null && (link.hasLed || hint.equals(link.address));
   }
 
-  /** Another founding than that of a node of the pinned one is the fault of the call's index. */
+  /**
+   * Whether another node might serve the refused request. {@code OtherFounding} from a node with
+   * the pinned bootstrap ID is final, because then the query's index belongs to a different group.
+   */
   private boolean isElsewhere(Refusal refusal) {
     return refusal instanceof Refusal.NotLeader
         || refusal instanceof Refusal.Closed
@@ -226,7 +232,10 @@ final class RequestDispatcher {
             && !other.here().equals(pinned.founding()));
   }
 
-  /** Why nothing may be asked over this link; {@code null} if it may, or is not known yet. */
+  /**
+   * Handles a handshake reply. Returns the refusal, or null if the handshake succeeded or was
+   * inconclusive.
+   */
   private @Nullable Refusal greeted(NodeConnection link, ClientReply reply) {
     Refusal refusal = null;
     if (reply instanceof ClientReply.Founded founded) {
@@ -250,7 +259,7 @@ final class RequestDispatcher {
     return refusal;
   }
 
-  /** Every node there is has said that this is not the group that was asked for. */
+  /** Refuses all pending calls once every known node has reported a different or missing group. */
   private void endIfTurnedAwayByAll() {
     Refusal refusal = pinned.refusal();
     if (refusal == null || !pinned.isTurnedAwayBy(route.addresses())) {
@@ -259,10 +268,13 @@ final class RequestDispatcher {
     pending.refuseAll(refusal);
     queue.clear();
     opening = null;
-    pinned.forgive(); // what is asked later tries them all again
+    pinned.forgive(); // later calls try every node again
   }
 
-  /** News; or an answer too late for its call: that a session is gone stays true. */
+  /**
+   * Handles a membership update, or a late reply. A late {@code SessionExpired} still invalidates
+   * the session.
+   */
   private void unasked(ClientReply reply) {
     if (reply instanceof ClientReply.Members news && pinned.meet(news.founding()) == null) {
       route.learn(news);
@@ -291,7 +303,8 @@ final class RequestDispatcher {
   }
 
   /**
-   * What a node believed when it stopped is no hint, unless it names the one it has handed over to.
+   * Whether the refusal's leader hint is usable. A closed node's hint is stale, unless the node was
+   * the leader and names its successor.
    */
   private static boolean isHint(NodeConnection link, ClientReply.Refused refused) {
     Refusal refusal = refused.refusal();
@@ -321,7 +334,7 @@ final class RequestDispatcher {
     }
   }
 
-  /** Says whether the node should be given a rest. */
+  /** Retries or completes a refused call. Returns whether the client should back off. */
   private boolean refused(PendingCall call, NodeConnection link, ClientReply.Refused refused) {
     Refusal refusal = refused.refusal();
     trouble = refusal;
@@ -330,7 +343,7 @@ final class RequestDispatcher {
       return true;
     }
     if (refusal instanceof Refusal.SessionExpired && call.session == session) {
-      session = null; // what comes gets another session
+      session = null; // later commands open a new session
     }
     if (!call.ended() && canBeRenumbered(call, refusal)) {
       Objects.requireNonNull(call.session).ended(call);
@@ -343,16 +356,19 @@ final class RequestDispatcher {
     return false;
   }
 
-  /** Its session is gone and none of its attempts had an effect: another session does as well. */
+  /**
+   * Whether the command can move to a new session: its own expired and no attempt can have been
+   * applied.
+   */
   private static boolean canBeRenumbered(PendingCall call, Refusal refusal) {
     return refusal instanceof Refusal.SessionExpired
         && call.session != null
         && !call.mayHaveBeenApplied();
   }
 
-  // Endings.
+  // Shutdown.
 
-  /** Ends everything that is under way, and the session; what comes later ends at once. */
+  /** Completes all pending calls and closes the session. Later calls are refused immediately. */
   void close(String because) {
     if (closedBecause != null) {
       return;
@@ -370,7 +386,9 @@ final class RequestDispatcher {
     route.closeAllButCurrent();
   }
 
-  /** Like {@link #close}, but trusts nothing that is under way. */
+  /**
+   * Like {@link #close}, but disconnects without closing the session. Used after an internal error.
+   */
   void breakOff(String because) {
     endAll(because);
     route.closeAll();
@@ -382,7 +400,7 @@ final class RequestDispatcher {
     queue.clear();
   }
 
-  /** Everything has ended and every link is closed. */
+  /** Whether the dispatcher and all its connections are closed. */
   boolean isOver() {
     return closedBecause != null && route.isOver();
   }

@@ -2,19 +2,19 @@ package io.bowline.raft.client;
 
 import java.util.random.RandomGenerator;
 
-/** The pause before the next try: it doubles from one failure to the next, with jitter. */
+/** Exponential backoff with jitter. Owned by the client loop. */
 final class RetryPolicy {
-  /** 24 h, doubled so often, are still a long. */
+  /** Keeps the largest allowed delay, 24 h in nanoseconds, from overflowing a long. */
   private static final int MOST_DOUBLINGS = 16;
 
-  /** So many nodes are asked for a leader before the pause doubles. */
+  /** Number of nodes tried in a leader search before the delay doubles. */
   private static final int ROUND = 3;
 
   private final RandomGenerator random;
   private final long firstNanos;
   private final long mostNanos;
 
-  /** Each {@link #ROUND} of them doubles the pause. */
+  /** Progress of the backoff. The delay doubles every {@link #ROUND} steps. */
   private int steps;
 
   RetryPolicy(RandomGenerator random, long firstNanos, long mostNanos) {
@@ -23,14 +23,16 @@ final class RetryPolicy {
     this.mostNanos = mostNanos;
   }
 
-  /** The next pause: a random part, at least half, of a length that doubles up to the most. */
+  /**
+   * Returns a random 50% to 100% of the current delay, then doubles the delay up to the maximum.
+   */
   long backOffNanos() {
     return next(ROUND);
   }
 
   /**
-   * The pause before another node is asked. It grows more slowly: an election is over after a few
-   * of them, and what is left of the last one is added to the gap.
+   * Returns the delay before trying another node. It grows slowly, because any delay that remains
+   * when the election ends prolongs the outage.
    */
   long searchNanos() {
     return next(1);

@@ -11,8 +11,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that are to be sent, for the first time or again. All that wait when a link can take
- * them leave as one batch. Numbers commands when they first leave.
+ * Queues new requests and retries, and sends them in batches when a connection is writable. A
+ * command gets its sequence number when it is first sent. Owned by the client loop.
  */
 final class SendQueue {
   private static final int MAX_BATCH_REQUESTS = 1_024;
@@ -23,13 +23,13 @@ final class SendQueue {
   private final ClientLimits limits;
   private final ClientCounters counters;
 
-  /** To be sent as they are: queries, the opening of a session, commands that have a number. */
+  /** Requests ready for the leader: queries, session opens, and commands with a sequence number. */
   private final ArrayDeque<PendingCall> ready = new ArrayDeque<>();
 
-  /** Queries that any member serves: they need not wait until a node has shown that it leads. */
+  /** Queries that any member can serve. They need not wait until the leader is found. */
   private final ArrayDeque<PendingCall> anywhere = new ArrayDeque<>();
 
-  /** Commands that wait for a session, or for room in its window, to get their number. */
+  /** Commands without a sequence number, waiting for a session or for capacity in its window. */
   private final ArrayDeque<PendingCall> fresh = new ArrayDeque<>();
 
   /** The batch that is being put together. */
@@ -73,7 +73,7 @@ final class SendQueue {
     toRenumber.clear();
   }
 
-  /** So that calls that ran out of time do not pile up while there is no leader. */
+  /** Drops completed calls, so that timed-out calls do not accumulate while there is no leader. */
   void trim() {
     trim(fresh);
     trim(ready);
@@ -86,7 +86,10 @@ final class SendQueue {
     }
   }
 
-  /** Sends what the link takes; over one whose node may not lead, one request to find out. */
+  /**
+   * Sends as much as the connection accepts, but only one leader-only request until the node proves
+   * to be the leader.
+   */
   void sendOver(NodeConnection link, @Nullable ClientSession numbering) {
     while (link.writable && gather(link, numbering)) {
       sendBatch(link);
@@ -99,7 +102,10 @@ final class SendQueue {
     sendBatch(link);
   }
 
-  /** Asks which founding the group is of there; alone, and again only on the same link. */
+  /**
+   * Sends the handshake, which asks for the node's bootstrap ID. It is never batched or retried on
+   * another connection.
+   */
   void greet(NodeConnection link, PendingCall greeting, @Nullable FoundingId pinned) {
     link.asks(now);
     greeting.link = link;
@@ -135,7 +141,7 @@ final class SendQueue {
         break;
       }
       boolean renumbered = call.kind == PendingCall.Kind.COMMAND && call.session == null;
-      if (!call.ended() && !renumbered) { // it stands among the fresh ones, too
+      if (!call.ended() && !renumbered) { // a renumbered command is also queued as unsequenced
         sending.add(call);
         bytes += call.payload.length();
       }
@@ -201,8 +207,9 @@ final class SendQueue {
   }
 
   /**
-   * For how long a node may keep a query. One that waits for an index says how far it is when that
-   * time is over: before it is taken for silent, and while another can still be asked.
+   * Returns how long the node may hold a query. An {@code AtLeast} query gets a shorter time, so
+   * that the node replies {@code NotYet} before it seems unresponsive and while another node can
+   * still be tried.
    */
   private long waitNanos(PendingCall query, long leftNanos) {
     if (!(query.mode instanceof ReadMode.AtLeast)) {
@@ -211,7 +218,7 @@ final class SendQueue {
     return Math.min(Math.max(leftNanos / 2, SHORTEST_WAIT_NANOS), limits.attemptTimeoutNanos() / 2);
   }
 
-  /** Everything that this link has not answered is to be sent again, elsewhere. */
+  /** Requeues all unanswered requests of a connection that the client is leaving. */
   void repeatAll(NodeConnection link) {
     CallRingBuffer inFlight = link.inFlight;
     for (long id = inFlight.lowest(); id < inFlight.next(); id++) {
@@ -223,7 +230,7 @@ final class SendQueue {
     repeatFirst();
   }
 
-  /** What a link that answers otherwise has not answered for too long is asked again there. */
+  /** Requeues overdue requests on a connection that is otherwise responsive. */
   void repeatOverdue(NodeConnection link) {
     CallRingBuffer inFlight = link.inFlight;
     for (PendingCall oldest = inFlight.get(inFlight.lowest());
@@ -238,7 +245,10 @@ final class SendQueue {
     repeatFirst();
   }
 
-  /** Only if this was the latest attempt: otherwise it is under way, or waits, already. */
+  /**
+   * Marks a call for retry if this was its latest attempt. Otherwise a retry is already queued or
+   * in flight.
+   */
   void repeat(PendingCall call, NodeConnection link, long id) {
     if (call.kind == PendingCall.Kind.GREET) {
       link.greeting = null;
@@ -248,7 +258,10 @@ final class SendQueue {
     }
   }
 
-  /** It has no effect under its number and never will: it gets another, of another session. */
+  /**
+   * Moves a command to a new session. Requires that it can never be applied under its old sequence
+   * number.
+   */
   void renumber(PendingCall call) {
     call.session = null;
     call.sequence = 0;
@@ -257,9 +270,9 @@ final class SendQueue {
   }
 
   /**
-   * Puts what is to be repeated before all that is new, in the order it was noted; but the opening
-   * of a session goes last. The group may have no room for one for long, queries need none, and a
-   * node that may not lead is asked one thing at a time.
+   * Queues the marked retries, in order, ahead of new requests. A session open goes last: a full
+   * session table may refuse it for a long time, and it would block queries while only one request
+   * at a time is allowed.
    */
   void repeatFirst() {
     for (int i = toRepeat.size() - 1; i >= 0; i--) {

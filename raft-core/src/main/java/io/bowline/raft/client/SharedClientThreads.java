@@ -4,7 +4,10 @@ import static java.util.Objects.requireNonNull;
 
 import org.jspecify.annotations.Nullable;
 
-/** The threads of all clients that were given no environment; they end with the last of those. */
+/**
+ * The reference-counted default environment. Its threads stop when the last client that uses it
+ * closes. Thread-safe.
+ */
 final class SharedClientThreads {
   private static @Nullable ClientEnvironment environment;
   private static int clients;
@@ -19,7 +22,7 @@ final class SharedClientThreads {
     return environment;
   }
 
-  /** Once for each {@link #take}. */
+  /** Releases the environment. Call once for each {@link #take}. */
   static synchronized void giveBack() {
     if (--clients == 0) {
       requireNonNull(environment).close();

@@ -8,9 +8,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The idle links of a client to members that do not lead, one to each at most: whichever of them
- * leads next is asked without connecting and greeting first. Nothing but a greeting is under way on
- * them.
+ * Holds at most one idle connection to each non-leader member, so that the client can reach a new
+ * leader without first connecting and handshaking. These connections carry only the handshake.
+ * Owned by the client loop.
  */
 final class StandbyConnections {
   private final Map<String, NodeConnection> links = new LinkedHashMap<>();
@@ -19,16 +19,16 @@ final class StandbyConnections {
   private long dueNanos;
   private boolean isOver;
 
-  /** Links that are missing are made about once in that interval. */
+  /** Creates a pool that opens missing connections every one to two intervals. */
   StandbyConnections(RandomGenerator random, long intervalNanos, long nowNanos) {
     this.random = random;
     this.intervalNanos = intervalNanos;
     this.dueNanos = nowNanos;
   }
 
-  /** The open link to that address, which is idle no longer; null if there is none. */
+  /** Removes and returns the open connection to the address, or null if there is none. */
   @Nullable NodeConnection take(String address, long nowNanos) {
-    putOff(nowNanos); // a leader is looked for: all of its clients are busy with that
+    putOff(nowNanos); // open no standby connections while all clients are searching for the leader
     NodeConnection link = links.remove(address);
     if (link == null || link.open) {
       return link;
@@ -41,7 +41,9 @@ final class StandbyConnections {
     return links.get(link.address) == link;
   }
 
-  /** A link that owes nothing, and is not needed now. */
+  /**
+   * Keeps a connection without unanswered requests as a standby, or closes it if it is not needed.
+   */
   void keep(NodeConnection link) {
     if (isOver || link.closed || links.putIfAbsent(link.address, link) != null) {
       link.close();
@@ -53,10 +55,10 @@ final class StandbyConnections {
   }
 
   /**
-   * If it is time: closes the links to those that are no members, and those that have not been
-   * greeted since the last time.
+   * If a refresh is due, closes connections to non-members and those whose handshake is still
+   * incomplete.
    *
-   * @return the members to which links are to be made now
+   * @return the members to connect to now
    */
   List<String> missing(List<String> members, String leader, long nowNanos) {
     if (isOver || dueNanos - nowNanos > 0) {
@@ -67,13 +69,13 @@ final class StandbyConnections {
     return members.stream().filter(one -> !one.equals(leader) && !links.containsKey(one)).toList();
   }
 
-  /** For good. */
+  /** Closes all standby connections and accepts no new ones. */
   void close() {
     isOver = true;
     closeIf(link -> true);
   }
 
-  /** Clients that have lost a node together do not dial it together. */
+  /** Schedules the next refresh with jitter, so that clients do not all redial a node at once. */
   private void putOff(long nowNanos) {
     dueNanos = nowNanos + intervalNanos + random.nextLong(intervalNanos);
   }

@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 
 /**
- * {@link ClientEnvironment#ofThreads}. Workers are added when tasks wait and none begins, for then
- * callbacks block those that there are; never because many tasks come at once.
+ * Implements {@link ClientEnvironment#ofThreads}. The pool grows only when tasks are queued and
+ * none completes, which indicates blocked callbacks. A burst of tasks does not grow it.
  */
 final class ThreadClientEnvironment implements ClientEnvironment {
   private static final int WORKERS =
@@ -58,7 +58,10 @@ final class ThreadClientEnvironment implements ClientEnvironment {
     }
   }
 
-  /** On the timer's thread: more workers if all stand still, fewer if nothing waits for them. */
+  /**
+   * Grows the pool if all workers are blocked, and shrinks it if the queue is empty. Runs on the
+   * timer thread.
+   */
   private void look(long doneBefore) {
     int size = workers.getCorePoolSize();
     if (workers.getQueue().isEmpty()) {

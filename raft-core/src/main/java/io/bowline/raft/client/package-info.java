@@ -1,7 +1,6 @@
 /**
- * The client of a group: finds the leader, follows it, retries within one deadline, keeps a
- * session. Uses {@code model} and {@code transport}. Safe from any thread. Begin with {@code
- * RaftClient}.
+ * The remote client: leader discovery, retries, deadlines and sessions. Start with {@code
+ * RaftClient}, which is thread-safe. Depends on {@code model} and {@code transport}.
  */
 @NullMarked
 package io.bowline.raft.client;

@@ -9,19 +9,19 @@ import org.slf4j.event.Level;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * A logger that cannot hurt: what is behind slf4j is not ours and may throw, and a line that is
- * lost is no reason to stop a stage or to lose an outcome.
+ * An slf4j wrapper that swallows failures of the logging backend, so that logging cannot stop a
+ * stage or lose an outcome.
  *
- * <p>A line stands alone: its subject and its facts are in the message, for most patterns print no
- * key-values.
+ * <p>The node context and the key-value fields are repeated in the message text, because most log
+ * patterns do not print key-values.
  *
  * <p>Control characters in the message, the values and the exception are escaped here, so callers
  * may pass untrusted text.
  */
 public final class GuardedLogger {
-  /** Takes the lines of a thread in place of slf4j. */
+  /** Receives a thread's log messages instead of slf4j. */
   public interface Diversion {
-    /** One line; {@code text} makes it, for most are read by nobody. */
+    /** Receives one message. The text is built lazily, because most messages are never read. */
     void line(String level, Supplier<String> text);
   }
 
@@ -36,31 +36,34 @@ public final class GuardedLogger {
     this.subject = subject;
   }
 
-  /** The log of that class. */
+  /** Returns a logger named after the class. */
   public static GuardedLogger of(Class<?> owner) {
     return new GuardedLogger(LoggerFactory.getLogger(owner), null);
   }
 
-  /** The same over any logger. */
+  /** Wraps the given slf4j logger. */
   static GuardedLogger over(Logger logger) {
     return new GuardedLogger(logger, null);
   }
 
-  /** The same log, each of whose lines begins with that node. */
+  /** Returns a logger that prefixes each message with the node, group and term. */
   public GuardedLogger about(NodeLogContext node) {
     return new GuardedLogger(logger, node);
   }
 
-  /** The same for a node whose term is not at hand; {@code group} is null for a whole host. */
+  /**
+   * Returns a logger that prefixes each message with the node and group; {@code group} is null for
+   * host-level messages.
+   */
   public GuardedLogger about(Object node, @Nullable Object group) {
     return about(new NodeLogContext(node, group));
   }
 
   /**
-   * From now on the lines of this thread go there: a simulated node is not the host's.
+   * Redirects the current thread's messages, to keep simulated nodes out of the real log.
    *
-   * @param to null for slf4j
-   * @return where they went before
+   * @param to the new destination, or null for slf4j
+   * @return the previous destination
    */
   public static @Nullable Diversion divert(@Nullable Diversion to) {
     Diversion before = DIVERTED.get();
@@ -69,8 +72,8 @@ public final class GuardedLogger {
   }
 
   /**
-   * Why that slf4j cannot be used, null if it can: without {@code atInfo} each of our lines would
-   * be a NoSuchMethodError.
+   * Returns an error message if slf4j is too old, otherwise null. Without the fluent API of 2.0,
+   * every log call would throw {@code NoSuchMethodError}.
    */
   public static @Nullable String unusable(Class<?> loggerType) {
     try {
@@ -83,22 +86,22 @@ public final class GuardedLogger {
     }
   }
 
-  /** The node stops serving; {@code facts} are keys and their values in turn. */
+  /** Logs a failure that stops the node from serving. {@code facts} alternates keys and values. */
   public void error(@Nullable Throwable cause, String message, @Nullable Object... facts) {
     log(Level.ERROR, cause, message, facts);
   }
 
-  /** It still serves, but somebody should look. */
+  /** Logs a problem that needs an operator's attention while the node keeps serving. */
   public void warn(@Nullable Throwable cause, String message, @Nullable Object... facts) {
     log(Level.WARN, cause, message, facts);
   }
 
-  /** Role, start and stop: a few an hour. */
+  /** Logs an infrequent event, such as a role change, start or stop. */
   public void info(String message, @Nullable Object... facts) {
     log(Level.INFO, null, message, facts);
   }
 
-  /** For tools that look into a host. */
+  /** Logs diagnostic detail. */
   public void debug(String message, @Nullable Object... facts) {
     log(Level.DEBUG, null, message, facts);
   }
@@ -122,7 +125,7 @@ public final class GuardedLogger {
             .setCause(EscapedException.ifNeeded(cause))
             .log(ControlCharacters.escape(text(whose, message, facts)));
       }
-    } catch (Throwable lost) { // there is nobody to tell: the work goes on
+    } catch (Throwable lost) { // a logging failure cannot be reported, so ignore it
       clean(interrupted);
       return;
     }
@@ -145,7 +148,10 @@ public final class GuardedLogger {
     return ControlCharacters.occurIn(text) ? ControlCharacters.escape(text) : value;
   }
 
-  /** Such as {@code node n1, group main, term 3: snapshot taken (index=7, bytes=412)}. */
+  /**
+   * Formats a message, such as {@code node n1, group main, term 3: snapshot taken (index=7,
+   * bytes=412)}.
+   */
   private static String text(@Nullable Object[] whose, String message, @Nullable Object[] facts) {
     return listed("", whose, " ", ": ") + message + listed(" (", facts, "=", ")");
   }
@@ -160,7 +166,10 @@ public final class GuardedLogger {
     return list.toString();
   }
 
-  /** A flag that the logger left would close the next file that this thread reads. */
+  /**
+   * Clears an interrupt set by the backend, which would close the next file channel that this
+   * thread uses.
+   */
   private static void clean(boolean interruptedBefore) {
     if (!interruptedBefore) {
       boolean unused = Thread.interrupted();

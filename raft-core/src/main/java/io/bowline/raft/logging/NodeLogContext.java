@@ -2,7 +2,7 @@ package io.bowline.raft.logging;
 
 import org.jspecify.annotations.Nullable;
 
-/** The node that a line of the log speaks of. Safe from any thread. */
+/** The node, group and term that prefix a log message. Thread-safe. */
 public final class NodeLogContext {
   private static final long NOT_KNOWN = -1;
 
@@ -10,13 +10,13 @@ public final class NodeLogContext {
   private final @Nullable String group;
   private volatile long term = NOT_KNOWN;
 
-  /** That node's part in that group; the whole host if the group is null. */
+  /** Creates the context of a node in a group, or of the host if {@code group} is null. */
   public NodeLogContext(Object node, @Nullable Object group) {
     this.node = node.toString();
     this.group = group == null ? null : group.toString();
   }
 
-  /** The node is in that term from now on. */
+  /** Sets the term shown in later messages. */
   public void term(long now) {
     term = now;
   }
@@ -31,7 +31,7 @@ public final class NodeLogContext {
     return group;
   }
 
-  /** Keys and values in turn; a value that is not known is null. */
+  /** Returns alternating keys and values. Unknown values are null. */
   @Nullable Object[] facts() {
     long now = term;
     return new @Nullable Object[] {

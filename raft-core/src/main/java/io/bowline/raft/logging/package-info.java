@@ -1,4 +1,7 @@
-/** Lines for operators, through whatever is behind slf4j. */
+/**
+ * Logging through slf4j, with node context, escaping, throttling and isolation from backend
+ * failures.
+ */
 @NullMarked
 package io.bowline.raft.logging;
 

@@ -5,7 +5,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** Frames {@code from} to {@code to} of one array; {@code offsets} has one more than frames. */
+/**
+ * Consecutive entry frames in one array, from position {@code from} (inclusive) to {@code to}
+ * (exclusive). {@code offsets} holds the start of each frame and the end of the last.
+ */
 final class ArrayEntryBatch {
   final byte[] bytes;
   final int[] offsets;
@@ -13,7 +16,7 @@ final class ArrayEntryBatch {
   final int to;
   final long firstIndex;
 
-  /** Whether a membership entry may be among them. */
+  /** Whether these frames may include a membership entry. */
   final boolean memberships;
 
   ArrayEntryBatch(
@@ -26,7 +29,7 @@ final class ArrayEntryBatch {
     this.memberships = memberships;
   }
 
-  /** Verifies the frames that fill these bytes; there is at least one. */
+  /** Validates and indexes the frames in a non-empty byte range. */
   static ArrayEntryBatch decode(byte[] bytes, int from, int to) throws CorruptFrameException {
     CRC32C crc = new CRC32C();
     int[] offsets = new int[16];
@@ -100,7 +103,7 @@ final class ArrayEntryBatch {
     return offsets[from + (int) (index - firstIndex)];
   }
 
-  /** The index behind the last frame. */
+  /** Returns the log index after the last entry. */
   long endIndex() {
     return firstIndex + count();
   }
@@ -121,14 +124,17 @@ final class ArrayEntryBatch {
     return Frame.time(bytes, offsets[to - 1]);
   }
 
-  /** The frames {@code first} to just before {@code end}, which are among these. */
+  /**
+   * Returns a view of the entries from {@code first} (inclusive) to {@code end} (exclusive), which
+   * must be in this batch.
+   */
   ArrayEntryBatch range(long first, long end) {
     int shift = from - (int) firstIndex;
     return new ArrayEntryBatch(
         bytes, offsets, (int) first + shift, (int) end + shift, first, memberships);
   }
 
-  /** The same frames in an array of their own. */
+  /** Copies the frames into a new array. */
   ArrayEntryBatch copy() {
     int[] own = new int[count() + 1];
     for (int i = 0; i < own.length; i++) {
@@ -138,7 +144,7 @@ final class ArrayEntryBatch {
     return new ArrayEntryBatch(frames, own, 0, count(), firstIndex, memberships);
   }
 
-  /** Adds the membership entries among them. */
+  /** Appends this batch's membership entries to {@code found}. */
   void addMemberships(List<EntryBatch.MembershipAt> found) {
     for (int i = from; memberships && i < to; i++) {
       int at = offsets[i];

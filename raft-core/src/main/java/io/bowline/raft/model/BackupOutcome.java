@@ -1,27 +1,29 @@
 package io.bowline.raft.model;
 
-/** The end of a request for a backup. */
+/** The result of a backup request. */
 public sealed interface BackupOutcome {
   /**
-   * The sink has all of it, and was flushed.
+   * The complete backup was written to the sink and flushed.
    *
-   * @param index of the last entry whose effect it holds
-   * @param bytes that the sink was given
+   * @param index the last log index that the backup includes
+   * @param bytes the number of bytes written
    */
   record Written(long index, long bytes) implements BackupOutcome {}
 
-  /** There is none: a restore refuses the bytes that the sink has got. */
+  /** The backup failed. A restore rejects the partial output in the sink. */
   record NotWritten(Reason reason, String detail) implements BackupOutcome {}
 
-  /** Why there is none. */
+  /** Why a backup failed. */
   enum Reason {
     /** No snapshot was taken; the detail is the {@link SnapshotOutcome}. */
     NO_SNAPSHOT,
-    /** The snapshot could not be read whole, or the node has ended. */
+    /** The snapshot could not be read intact, or the node has stopped. */
     UNREADABLE,
     /** The sink threw. */
     SINK_FAILED,
-    /** The time was over; the sink may still be in its last call, and gets no other one. */
+    /**
+     * The backup timed out. A call to the sink may still be running, but no further call is made.
+     */
     TIMED_OUT
   }
 }

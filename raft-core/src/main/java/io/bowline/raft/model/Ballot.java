@@ -3,15 +3,16 @@ package io.bowline.raft.model;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Term and vote, as they are on disk (§5.1, §5.2).
+ * A node's persistent term and vote (§5.1, §5.2).
  *
- * @param votedFor the directory that has this term's vote: a new one of the same id has not
+ * @param votedFor the replica voted for in this term, or null. The vote does not extend to a new
+ *     incarnation of the same node ID
  */
 public record Ballot(long term, @Nullable Peer votedFor) {
-  /** Before any election. */
+  /** The initial state: term 0 and no vote. */
   public static final Ballot NONE = new Ballot(0, null);
 
-  /** Whether a directory of that id has the vote. */
+  /** Returns whether the vote went to any incarnation of the given node. */
   public boolean isFor(NodeId id) {
     return votedFor != null && votedFor.id().equals(id);
   }

@@ -3,17 +3,17 @@ package io.bowline.raft.model;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The answer of a node to a {@link ClientRequest}. */
+/** A node's reply to a {@link ClientRequest}. */
 public sealed interface ClientReply {
-  /** The question's. */
+  /** Returns the ID of the request that this reply answers. */
   long id();
 
-  /** To a {@link ClientRequest.Greet}: the group here is of this founding. */
+  /** The handshake reply to {@link ClientRequest.Greet}, with the group's bootstrap ID. */
   record Founded(long id, FoundingId founding) implements ClientReply {}
 
   /**
-   * Unasked, on a connection that has greeted: where the members of that founding listen, by the
-   * committed membership of that index.
+   * An unsolicited update, sent after the handshake, with the member addresses in the committed
+   * membership at {@code index}.
    */
   record Members(FoundingId founding, long index, List<String> addresses) implements ClientReply {
     /** Copies the addresses. */
@@ -21,20 +21,22 @@ public sealed interface ClientReply {
       addresses = List.copyOf(addresses);
     }
 
-    /** 0: it answers no question. */
+    /** Returns 0, because this message answers no request. */
     @Override
     public long id() {
       return 0;
     }
   }
 
-  /** Done at that index; for a new session the index is its id. */
+  /**
+   * The request succeeded at the given log index. For a new session, the index is the session ID.
+   */
   record Done(long id, long index, Payload reply) implements ClientReply {}
 
-  /** Certainly not done; the leader, if this node knows one, and where it listens. */
+  /** The request was definitely not executed. Includes the leader's ID and address if known. */
   record Refused(long id, Refusal refusal, @Nullable NodeId leader, @Nullable String leaderAddress)
       implements ClientReply {}
 
-  /** May have been done, may be yet. */
+  /** The request may have been executed, or may still be executed later. */
   record Unknown(long id, String reason) implements ClientReply {}
 }

@@ -2,30 +2,30 @@ package io.bowline.raft.model;
 
 import org.jspecify.annotations.Nullable;
 
-/** A question of a client to a node; {@code id} ties the answer to it within their connection. */
+/** A request from a client to a node. The reply carries the same {@code id}. */
 public sealed interface ClientRequest {
-  /** Chosen by the client, once per connection. */
+  /** Returns the request ID, chosen by the client and unique within the connection. */
   long id();
 
-  /** The group that it is for. */
+  /** Returns the target group. */
   GroupId group();
 
-  /** The client's own remaining time, ns; the node gives up no later. */
+  /** Returns the client's remaining time in nanoseconds. The node waits no longer than this. */
   long timeoutNanos();
 
   /**
-   * Comes first on a connection, for each group: whether the node's group is of the founding that
-   * the client has met before; answered by {@link ClientReply.Founded}. Until then the node
-   * executes nothing that comes for the group on this connection.
+   * The client handshake, which verifies the group's bootstrap ID and is answered by {@link
+   * ClientReply.Founded}. The node executes no other request for the group on this connection until
+   * it succeeds.
    *
-   * @param pinned what an earlier node has answered; {@code null} the first time
+   * @param pinned the bootstrap ID from an earlier handshake, or null on the first
    */
   record Greet(long id, GroupId group, long timeoutNanos, @Nullable FoundingId pinned)
       implements ClientRequest {}
 
   /**
-   * Opens a session under the bits its opener drew; answered by {@link ClientReply.Done} whose
-   * index is the session's id.
+   * Opens a session with a random key chosen by the client. The index in the {@link
+   * ClientReply.Done} reply is the session ID.
    */
   record OpenSession(long id, GroupId group, long timeoutNanos, SessionKey key)
       implements ClientRequest {}
@@ -47,18 +47,18 @@ public sealed interface ClientRequest {
       Payload command,
       @Nullable TraceContext trace)
       implements ClientRequest {
-    /** One that is not traced. */
+    /** Creates an untraced command. */
     public Command(
         long id, GroupId group, long timeoutNanos, SessionHeader session, Payload command) {
       this(id, group, timeoutNanos, session, command, null);
     }
   }
 
-  /** A query whose answer is as fresh as its mode says. */
+  /** A read-only query with the consistency given by {@code mode}. */
   record Query(long id, GroupId group, long timeoutNanos, Payload query, ReadMode mode)
       implements ClientRequest {
 
-    /** A linearizable one. */
+    /** Creates a linearizable query. */
     public Query(long id, GroupId group, long timeoutNanos, Payload query) {
       this(id, group, timeoutNanos, query, ReadMode.linearizable());
     }

@@ -1,13 +1,16 @@
 package io.bowline.raft.model;
 
-/** A cluster's name; nodes of another one are refused: 1 to 63 of {@code [A-Za-z0-9._-]}. */
+/**
+ * A cluster's name: 1 to 63 characters from {@code [A-Za-z0-9._-]}. Nodes reject peers from other
+ * clusters.
+ */
 public record ClusterId(String value) implements Comparable<ClusterId> {
-  /** Refuses a name that is not 1 to 63 of {@code [A-Za-z0-9._-]}. */
+  /** Throws {@link IllegalArgumentException} if the name is invalid. */
   public ClusterId {
     IdValidator.require("cluster id", value);
   }
 
-  /** The id of that name. */
+  /** Returns the cluster ID with the given name. */
   public static ClusterId of(String value) {
     return new ClusterId(value);
   }

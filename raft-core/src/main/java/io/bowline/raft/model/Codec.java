@@ -5,22 +5,22 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 
 /**
- * Turns an embedder's type into bytes and back. Called from several threads at once; must be a pure
- * function: every replica applies what it decodes.
+ * Converts an application type to and from bytes. Implementations must be thread-safe, and
+ * deterministic because each replica decodes commands independently.
  *
- * @param <T> the embedder's type
+ * @param <T> the application type
  */
 public interface Codec<T> {
-  /** The bytes of a value; the array belongs to the library afterwards. */
+  /** Encodes a value. The library takes ownership of the returned array. */
   byte[] encode(T value);
 
   /**
-   * The value of these bytes, not null; the view is read-only, valid during the call only. A
-   * command whose bytes it throws for is not proposed.
+   * Decodes a value; must not return null. The buffer is read-only and valid only during the call.
+   * If decoding a command throws, the command is not proposed.
    */
   T decode(ByteBuffer bytes);
 
-  /** A codec of two functions, which must be pure and safe from any thread. */
+  /** Creates a codec from two deterministic, thread-safe functions. */
   static <T> Codec<T> of(
       Function<? super T, byte[]> encoder, Function<ByteBuffer, ? extends T> decoder) {
     return new Codec<>() {
@@ -36,7 +36,7 @@ public interface Codec<T> {
     };
   }
 
-  /** Strings as UTF-8. */
+  /** Returns a codec for UTF-8 strings. */
   static Codec<String> utf8() {
     return new Codec<>() {
       @Override
@@ -51,7 +51,7 @@ public interface Codec<T> {
     };
   }
 
-  /** Longs as eight bytes, big-endian. */
+  /** Returns a codec that encodes a long as eight big-endian bytes. */
   static Codec<Long> int64() {
     return new Codec<>() {
       @Override
@@ -66,7 +66,7 @@ public interface Codec<T> {
     };
   }
 
-  /** Byte arrays as they are. */
+  /** Returns a codec that copies byte arrays unchanged. */
   static Codec<byte[]> bytes() {
     return new Codec<>() {
       @Override

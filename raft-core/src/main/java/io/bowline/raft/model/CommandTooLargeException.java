@@ -1,13 +1,16 @@
 package io.bowline.raft.model;
 
-/** A command that encodes to more than an entry may hold: never sent, never worth a retry. */
+/**
+ * Thrown when an encoded command exceeds {@code maxCommandBytes}. The command was not sent, and
+ * retrying it cannot succeed.
+ */
 public final class CommandTooLargeException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
   private final long bytes;
   private final long limit;
 
-  /** What it encodes to, and what is allowed. */
+  /** Creates an exception from the encoded size and the limit, both in bytes. */
   public CommandTooLargeException(long bytes, long limit) {
     super(
         "a command of "
@@ -19,12 +22,12 @@ public final class CommandTooLargeException extends IllegalArgumentException {
     this.limit = limit;
   }
 
-  /** What the command encodes to. */
+  /** Returns the command's encoded size in bytes. */
   public long bytes() {
     return bytes;
   }
 
-  /** What is allowed. */
+  /** Returns the limit in bytes. */
   public long limit() {
     return limit;
   }

@@ -2,7 +2,7 @@ package io.bowline.raft.model;
 
 import java.util.List;
 
-/** A configuration that cannot work; names every problem at once. See {@link Problems}. */
+/** Thrown for an invalid configuration, listing all of its problems. See {@link Problems}. */
 public final class ConfigException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
@@ -18,7 +18,7 @@ public final class ConfigException extends IllegalArgumentException {
     this.problems = List.copyOf(problems);
   }
 
-  /** One sentence for each problem: field, value, allowed range. */
+  /** Returns one message per problem, with the field, its value and the allowed range. */
   public List<String> problems() {
     return problems;
   }

@@ -1,10 +1,10 @@
 package io.bowline.raft.model;
 
-/** Bytes that should be frames are not: says where and which check failed. */
+/** Thrown when an encoded log entry fails validation. */
 public final class CorruptFrameException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** With what is wrong and where. */
+  /** Creates an exception whose message gives the position and the failed check. */
   public CorruptFrameException(String message) {
     super(message);
   }

@@ -7,7 +7,7 @@ import java.util.zip.Deflater;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 
-/** Zlib's compression, by the JDK. */
+/** Snapshot compression with the JDK's zlib implementation. */
 record DeflateCompression(int level) implements SnapshotCompression {
   private static final int BUFFER_BYTES = 64 << 10;
 
@@ -31,7 +31,7 @@ record DeflateCompression(int level) implements SnapshotCompression {
         try {
           super.close();
         } finally {
-          deflater.end(); // memory outside the heap, which nobody else gives back
+          deflater.end(); // the stream does not free the native memory of a supplied deflater
         }
       }
     };

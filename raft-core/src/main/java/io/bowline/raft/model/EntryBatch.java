@@ -8,11 +8,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive entries as the frames that they are on the wire and on disk: slices of arrays that
- * nobody changes any more. Immutable; cutting and joining copy no frame.
+ * An immutable sequence of consecutive log entries, encoded as the {@link Frame}s used on the wire
+ * and on disk. Slicing and joining share the backing arrays without copying.
  */
 public final class EntryBatch {
-  /** No entries. */
+  /** The empty batch. */
   public static final EntryBatch EMPTY = new EntryBatch(new ArrayEntryBatch[0]);
 
   /** A membership, and the entry that holds it. */
@@ -35,10 +35,10 @@ public final class EntryBatch {
   }
 
   /**
-   * Takes frames that came from a peer or a disk; checks each header, payload, the order of indexes
-   * and terms. The array is kept, not copied.
+   * Decodes frames from a peer or from disk. Validates headers, payloads, and the order of indexes,
+   * terms and times. The array is not copied and must not be modified afterwards.
    *
-   * @throws CorruptFrameException if anything is amiss
+   * @throws CorruptFrameException if validation fails
    */
   public static EntryBatch decode(byte[] bytes, int from, int to) throws CorruptFrameException {
     if (from == to) {
@@ -66,17 +66,17 @@ public final class EntryBatch {
     return all.isEmpty() ? EMPTY : new EntryBatch(all.toArray(new ArrayEntryBatch[0]));
   }
 
-  /** How many entries. */
+  /** Returns the number of entries. */
   public int count() {
     return count;
   }
 
-  /** Whether there are none. */
+  /** Returns whether the batch has no entries. */
   public boolean isEmpty() {
     return count == 0;
   }
 
-  /** Bytes of all frames. */
+  /** Returns the total size in bytes, including frame headers. */
   public long byteLength() {
     return byteLength;
   }
@@ -102,20 +102,20 @@ public final class EntryBatch {
     return Frame.term(slice.bytes, slice.offset(index));
   }
 
-  /** Replicated time of an entry in this batch, ns. */
+  /** Returns the replicated time of an entry in this batch, in nanoseconds. */
   public long timeAt(long index) {
     ArrayEntryBatch slice = sliceOf(index);
     return Frame.time(slice.bytes, slice.offset(index));
   }
 
-  /** Replicated time of the last entry, ns; the batch must not be empty. */
+  /** Returns the last entry's replicated time in nanoseconds. The batch must not be empty. */
   public long lastTime() {
     return slices[slices.length - 1].lastTime();
   }
 
   /**
-   * Whether terms and times never fall from one array to the next; within one they never do, for it
-   * was encoded with one of each, or checked when it was decoded.
+   * Returns whether terms and times never decrease. Checks only the boundaries between backing
+   * arrays, because building or decoding guarantees the order within each.
    */
   public boolean isOrdered() {
     for (int i = 1; i < slices.length; i++) {
@@ -136,14 +136,15 @@ public final class EntryBatch {
 
   private ArrayEntryBatch sliceOf(long index) {
     for (ArrayEntryBatch slice : slices) {
-      if (index >= slice.firstIndex && index - slice.firstIndex < slice.count()) { // end may wrap
+      // subtract, because the end index could overflow
+      if (index >= slice.firstIndex && index - slice.firstIndex < slice.count()) {
         return slice;
       }
     }
     throw new IndexOutOfBoundsException("no entry " + index + " in " + this);
   }
 
-  /** The entries' terms as runs, oldest first. Terms never fall, so one look often tells all. */
+  /** Returns the runs of entries with the same term, oldest first. */
   public List<TermRun> termRuns() {
     if (count > 0 && termAt(firstIndex()) == termAt(lastIndex())) {
       return List.of(new TermRun(termAt(firstIndex()), firstIndex(), lastIndex()));
@@ -170,11 +171,11 @@ public final class EntryBatch {
     return runs;
   }
 
-  /** The membership entries among them, oldest first. */
+  /** Returns the membership entries in this batch, oldest first. */
   public List<MembershipAt> memberships() {
     List<MembershipAt> found = List.of();
     for (ArrayEntryBatch slice : slices) {
-      if (slice.memberships) { // seldom
+      if (slice.memberships) {
         found = found.isEmpty() ? new ArrayList<>(1) : found;
         slice.addMemberships(found);
       }
@@ -182,7 +183,7 @@ public final class EntryBatch {
     return found;
   }
 
-  /** The entries {@code first} to {@code last}, which must be in this batch. */
+  /** Returns the entries {@code first} to {@code last}, inclusive, which must be in this batch. */
   public EntryBatch range(long first, long last) {
     if (count > 0 && first == firstIndex() && last == lastIndex()) {
       return this;
@@ -204,7 +205,7 @@ public final class EntryBatch {
     return new EntryBatch(cut.toArray(new ArrayEntryBatch[0]));
   }
 
-  /** The same in memory of its own, so that nothing else stays there because of it. */
+  /** Returns a copy that does not keep the original, possibly larger, arrays in memory. */
   public EntryBatch copy() {
     return new EntryBatch(
         Stream.of(slices).map(ArrayEntryBatch::copy).toArray(ArrayEntryBatch[]::new));
@@ -224,7 +225,7 @@ public final class EntryBatch {
     return range(first, index - 1);
   }
 
-  /** How many arrays the frames lie in. */
+  /** Returns the number of backing array slices. */
   public int sliceCount() {
     return slices.length;
   }
@@ -236,17 +237,17 @@ public final class EntryBatch {
         .asReadOnlyBuffer();
   }
 
-  /** Hands each array with the range that the frames take to a sink, in order, without a copy. */
+  /** Writes the encoded frames to the sink in order, one call per slice, without copying. */
   public <X extends Exception> void writeTo(Sink<X> sink) throws X {
     for (ArrayEntryBatch slice : slices) {
       sink.write(slice.bytes, slice.start(), slice.end() - slice.start());
     }
   }
 
-  /** Takes bytes; must not change them nor keep the array beyond the call. */
+  /** Receives encoded frames. It must not modify the array or retain it after the call. */
   @FunctionalInterface
   public interface Sink<X extends Exception> {
-    /** Takes {@code length} bytes from {@code offset} on. */
+    /** Consumes {@code length} bytes starting at {@code offset}. */
     void write(byte[] bytes, int offset, int length) throws X;
   }
 
@@ -255,7 +256,7 @@ public final class EntryBatch {
     return new Cursor(slices);
   }
 
-  /** Walks over the entries without an object for each; one thread at a time. */
+  /** Iterates over entries without allocating per entry. Not thread-safe. */
   public static final class Cursor {
     private final ArrayEntryBatch[] slices;
     private int slice;
@@ -285,7 +286,7 @@ public final class EntryBatch {
 
     private byte[] bytes() {
       if (bytes == null) {
-        throw new IllegalStateException("next() comes first");
+        throw new IllegalStateException("call next() before reading from the cursor");
       }
       return bytes;
     }
@@ -300,17 +301,17 @@ public final class EntryBatch {
       return Frame.term(bytes(), at);
     }
 
-    /** This entry's replicated time, ns. */
+    /** Returns this entry's replicated time in nanoseconds. */
     public long time() {
       return Frame.time(bytes(), at);
     }
 
-    /** What its payload is. */
+    /** Returns this entry's type. */
     public EntryType type() {
       return EntryType.of(Frame.typeCode(bytes(), at));
     }
 
-    /** A read-only view of its payload. */
+    /** Returns a read-only view of this entry's payload. */
     public ByteBuffer payload() {
       return ArrayEntryBatch.payload(bytes(), at);
     }
@@ -325,12 +326,17 @@ public final class EntryBatch {
     return "[" + firstIndex() + ".." + last + ", " + byteLength + " bytes]";
   }
 
-  /** A builder of {@code count} frames with {@code payloadBytes} of payload in all. */
+  /**
+   * Returns a builder for exactly {@code count} entries whose payloads total {@code payloadBytes}.
+   */
   public static Builder builder(EntryId first, int count, long payloadBytes, long time) {
     return new Builder(first, count, payloadBytes, time);
   }
 
-  /** Encodes entries of one term and time into one array: their one and only encoding. */
+  /**
+   * Encodes entries with the same term and time into one array. They are never re-encoded. Not
+   * thread-safe.
+   */
   public static final class Builder {
     private final byte[] bytes;
     private final int[] offsets;
@@ -359,7 +365,7 @@ public final class EntryBatch {
       return seal(type, payload.length());
     }
 
-    /** Adds a session's command: header and command make the payload. */
+    /** Adds an entry whose payload is the session header followed by the command. */
     public Builder add(EntryType type, SessionHeader header, Payload command) {
       int start = at + Frame.HEADER_BYTES;
       header.encode(ByteBuffer.wrap(bytes, start, SessionHeader.BYTES));
@@ -381,7 +387,7 @@ public final class EntryBatch {
       return this;
     }
 
-    /** The batch; the builder is used up. */
+    /** Returns the batch. The builder must not be reused. */
     public EntryBatch build() {
       if (frames != offsets.length - 1 || at != bytes.length) {
         throw new IllegalStateException(

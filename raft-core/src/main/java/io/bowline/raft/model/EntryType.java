@@ -1,16 +1,17 @@
 package io.bowline.raft.model;
 
 /**
- * The kind of an entry's payload; its code stands in the frame. An unknown code halts the reader.
+ * The type of a log entry, stored as a code in its frame. Readers reject unknown codes rather than
+ * skip them.
  */
 public enum EntryType {
   /** A command without a session. */
   COMMAND(1),
-  /** What a leader writes first in its term; no payload (§8). */
+  /** The empty entry that a leader appends at the start of its term (§8). */
   NO_OP(2),
-  /** {@link Membership#encode}. */
+  /** A membership, encoded by {@link Membership#encode}. */
   MEMBERSHIP(3),
-  /** {@link SessionHeader} and the command. */
+  /** A command within a session. The payload is a {@link SessionHeader} followed by the command. */
   SESSION_COMMAND(4),
   /** Opens a session whose id is this entry's index; the payload is its {@link SessionOpening}. */
   SESSION_OPEN(5),
@@ -31,12 +32,12 @@ public enum EntryType {
     this.code = (byte) code;
   }
 
-  /** The byte in the frame. */
+  /** Returns the code stored in the frame. */
   public byte code() {
     return code;
   }
 
-  /** The type of that byte; throws {@link NewerFormatException} if none is known by it. */
+  /** Returns the type for a code, or throws {@link NewerFormatException} if the code is unknown. */
   public static EntryType of(byte code) {
     EntryType type = code > 0 && code < BY_CODE.length ? BY_CODE[code] : null;
     if (type == null) {

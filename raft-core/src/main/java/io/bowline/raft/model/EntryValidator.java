@@ -4,14 +4,13 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks an entry whose frame is intact: a checksum proves that the bytes are those that were sent,
- * not that they make sense. Done when the entry is accepted, so that no later stage meets one that
- * it cannot read.
+ * Validates the contents of an entry whose checksums match. A checksum proves only that the bytes
+ * are unchanged. Entries are validated on arrival, so that later stages can always decode them.
  */
 final class EntryValidator {
   private EntryValidator() {}
 
-  /** What is wrong with the frame at that place; null if nothing. */
+  /** Returns why the frame at the offset is invalid, or null if it is valid. */
   static @Nullable String problem(byte[] bytes, int at) {
     if (Frame.flags(bytes, at) != 0 || Frame.reserved(bytes, at) != 0) {
       String what =
@@ -25,11 +24,11 @@ final class EntryValidator {
         || !isNumber(Frame.index(bytes, at))
         || !isNumber(Frame.term(bytes, at))
         || !isNumber(Frame.time(bytes, at))) {
-      return "no entry has index "
+      return "entry header out of range: index "
           + Frame.index(bytes, at)
           + ", term "
           + Frame.term(bytes, at)
-          + " and time "
+          + ", time "
           + Frame.time(bytes, at);
     }
     try {
@@ -43,22 +42,29 @@ final class EntryValidator {
     return number >= 0 && number <= Message.MAX_NUMBER;
   }
 
-  /** Nothing is made for a command: each copy of each entry passes here. */
+  /**
+   * Validates the payload. Allocates nothing for commands, because it runs for every entry on every
+   * replica.
+   */
   private static @Nullable String problem(EntryType type, byte[] bytes, int at) {
     int length = Frame.payloadLength(bytes, at);
     return switch (type) {
-      case COMMAND -> null; // the application's
+      case COMMAND -> null; // opaque application data
       case NO_OP -> length == 0 ? null : "a no-op has a payload of " + length + " bytes";
       case MEMBERSHIP -> membership(bytes, at);
       case SESSION_OPEN -> opening(bytes, at);
       case SESSION_COMMAND ->
-          length >= SessionHeader.BYTES ? null : "a session's entry ends before its header does";
+          length >= SessionHeader.BYTES
+              ? null
+              : "a session command is shorter than the session header";
       case SESSION_CLOSE ->
-          length == SessionHeader.BYTES ? null : "the end of a session has " + length + " bytes";
+          length == SessionHeader.BYTES
+              ? null
+              : "a session close entry has an invalid length of " + length + " bytes";
     };
   }
 
-  /** Throws IllegalArgumentException where it does not decode. */
+  /** Throws {@link IllegalArgumentException} if the payload cannot be decoded. */
   private static @Nullable String opening(byte[] bytes, int at) {
     SessionOpening unused = SessionOpening.decode(payload(bytes, at));
     return null;
@@ -68,10 +74,15 @@ final class EntryValidator {
     return ByteBuffer.wrap(bytes, at + Frame.HEADER_BYTES, Frame.payloadLength(bytes, at)).slice();
   }
 
-  /** Likewise. */
+  /**
+   * Requires the canonical encoding. Throws {@link IllegalArgumentException} if the payload cannot
+   * be decoded.
+   */
   private static @Nullable String membership(byte[] bytes, int at) {
     ByteBuffer payload = payload(bytes, at);
     ByteBuffer again = ByteBuffer.wrap(Membership.decode(payload).encode());
-    return again.equals(payload) ? null : "a membership entry has more than its members";
+    return again.equals(payload)
+        ? null
+        : "a membership entry has trailing bytes or a non-canonical encoding";
   }
 }

@@ -4,68 +4,81 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one directory in the founding of its group (identity 1).
+ * A replica's bootstrap state (identity 1). During bootstrap, the initial members agree on the
+ * group's first membership, called the bootstrap record.
  *
- * @param record the initial membership with all incarnations; {@code null} while fresh. A directory
- *     that joins has one only if it brings a log: that of the founding which the log is of
+ * @param record the initial membership with all incarnations, or null while fresh. A joining
+ *     replica has a record only if it already has a log, and the record identifies the group that
+ *     wrote that log
  */
 public record Founding(State state, @Nullable Membership record) {
-  /** A directory that has written no record. */
+  /** The state of a replica that has not written a bootstrap record. */
   public static final Founding FRESH = new Founding(State.FRESH, null);
 
-  /** A directory that waits to be added to a group that exists. */
+  /** The state of a replica that is waiting to be added to an existing group. */
   public static final Founding JOINING = new Founding(State.JOINING, null);
 
-  /** The states, in the order in which a directory goes through them. */
+  /** The bootstrap states, in the order in which a replica can pass through them. */
   public enum State {
-    /** It takes no part in a founding: a member must name it (identity 16). */
+    /**
+     * The replica takes no part in bootstrap and waits to be added to the membership (identity 16).
+     */
     JOINING,
-    /** No record was written. */
+    /** No bootstrap record has been written. */
     FRESH,
-    /** A record was written, and may give way to another one. */
+    /** A bootstrap record has been written but may still be replaced. */
     WRITTEN,
-    /** All that the record names have written it: it stands for ever. */
+    /** All initial members have written the same record, which is now permanent. */
     COMPLETE
   }
 
-  /** A directory that has written a record has it, and no other one. */
+  /** Requires a record for {@code WRITTEN} and {@code COMPLETE}, and none for {@code FRESH}. */
   public Founding {
     if (state != State.JOINING && (state == State.FRESH) != (record == null)) {
       throw new IllegalArgumentException(state + " with record " + record);
     }
   }
 
-  /** A directory that has written that record. */
+  /** Returns the state of a replica that has written the given record. */
   public static Founding written(Membership record) {
     return new Founding(State.WRITTEN, record);
   }
 
-  /** A directory that is complete under that record. */
+  /** Returns the state of a replica that has completed bootstrap with the given record. */
   public static Founding complete(Membership record) {
     return new Founding(State.COMPLETE, record);
   }
 
-  /** A directory that waits to be added with a log of that founding, and enters no other one. */
+  /**
+   * Returns the state of a replica that has a log and may rejoin only the group with the given
+   * record.
+   */
   public static Founding rejoining(Membership record) {
     return new Founding(State.JOINING, record);
   }
 
-  /** Whether a log may be here: it is complete, or was so under an earlier incarnation. */
+  /**
+   * Returns whether the replica may have a log, because this or an earlier incarnation completed
+   * bootstrap.
+   */
   public boolean mayHaveLog() {
     return record != null && state != State.WRITTEN;
   }
 
-  /** Whether both are bound to a founding, and not to the same one: they never mix (identity 7). */
+  /**
+   * Returns whether the two replicas are bound to different bootstrap records and so must never be
+   * in one group (identity 7).
+   */
   public boolean excludes(Founding other) {
     return mayHaveLog() && other.mayHaveLog() && !Objects.equals(record, other.record);
   }
 
-  /** Whether it is complete. */
+  /** Returns whether bootstrap is complete. */
   public boolean isComplete() {
     return state == State.COMPLETE;
   }
 
-  /** The founding id of the record; {@code null} while there is none. */
+  /** Returns the bootstrap ID, or null if there is no record. */
   public @Nullable FoundingId id() {
     return record == null ? null : FoundingId.of(record);
   }

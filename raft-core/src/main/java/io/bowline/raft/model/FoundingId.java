@@ -4,9 +4,12 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** The first 128 bits of the SHA-256 of a founding record: one for each founding (identity 1). */
+/**
+ * A bootstrap ID: the first 128 bits of the SHA-256 of a group's bootstrap record. It distinguishes
+ * groups that were created separately under the same name (identity 1).
+ */
 public record FoundingId(long high, long low) {
-  /** Of a membership that names every incarnation. */
+  /** Computes the ID of an initial membership in which every member has an incarnation. */
   public static FoundingId of(Membership founding) {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(founding.encode());
@@ -17,7 +20,7 @@ public record FoundingId(long high, long low) {
     }
   }
 
-  /** Reads what {@link #toString} wrote. */
+  /** Parses the 32 hex digits produced by {@link #toString}. */
   public static FoundingId parse(String text) {
     Incarnation bits = Incarnation.parse(text);
     return new FoundingId(bits.high(), bits.low());

@@ -6,42 +6,43 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress of a group's founding, as one of its directories sees it.
+ * Bootstrap progress as seen by one replica.
  *
- * @param state of this directory
- * @param founding the id of its record; {@code null} while fresh
- * @param others the other initial members, by id
- * @param stopped why it does not go on until somebody acts; {@code null} if it does
+ * @param state this replica's state
+ * @param founding the bootstrap ID of its record, or null while fresh
+ * @param others the other initial members, sorted by ID
+ * @param stopped why bootstrap needs operator action, or null if it is not blocked
  */
 public record FoundingStatus(
     Founding.State state,
     @Nullable FoundingId founding,
     List<Standing> others,
     @Nullable String stopped) {
-  /** The last word of another initial member. */
+  /** The last known bootstrap state of another initial member. */
   public enum Seen {
-    /** Never heard since this process started. */
+    /** The member has not been heard from since this process started. */
     NOT_MET,
-    /** It joins a group that exists, and founds none. */
+    /** The member is configured to join an existing group and does not bootstrap. */
     JOINING,
-    /** It has written no record. */
+    /** The member has not written a bootstrap record. */
     FRESH,
-    /** It has written the record that this directory has. */
+    /** The member has written the same record as this replica. */
     WRITTEN,
-    /** It has written another record than this directory. */
+    /** The member has written a different record. */
     WRITTEN_ANOTHER,
-    /** It is complete. */
+    /** The member has completed bootstrap. */
     COMPLETE,
-    /** It was given another list, or other settings. */
+    /** The member is configured with different initial members or group settings. */
     OTHER_LIST,
-    /** Two directories of its id are connected. */
+    /** Two replicas with this member's node ID are connected. */
     TWINS
   }
 
   /**
-   * One other initial member.
+   * The bootstrap status of another initial member.
    *
-   * @param addresses where it says that it listens and where it is connected from; of twins both
+   * @param addresses its advertised address and the source of its connection; for {@link
+   *     Seen#TWINS}, those of both replicas
    */
   public record Standing(NodeId id, Seen seen, boolean connected, List<String> addresses) {
     /** Copies the addresses. */
@@ -66,16 +67,18 @@ public record FoundingStatus(
     others = List.copyOf(others);
   }
 
-  /** The nodes for which it waits: {@code founding waits for n2 (fresh), n3 (not met)}. */
+  /**
+   * Returns a one-line summary for operators, including the members that bootstrap is waiting for.
+   */
   public String text() {
     if (state == Founding.State.COMPLETE) {
-      return "founding complete, id " + founding;
+      return "bootstrap complete, id " + founding;
     }
     if (state == Founding.State.JOINING) {
-      return "joining: it waits until an operator adds it to the group";
+      return "joining: waiting for an operator to add this node to the group";
     }
     if (stopped != null) {
-      return "founding not complete: " + stopped;
+      return "bootstrap not complete: " + stopped;
     }
     List<String> missing = new ArrayList<>();
     for (Standing other : others) {
@@ -84,7 +87,7 @@ public record FoundingStatus(
         missing.add(other.toString());
       }
     }
-    return "founding not complete: waits for "
+    return "bootstrap not complete: waiting for "
         + (missing.isEmpty() ? "answers" : String.join(", ", missing));
   }
 }

@@ -6,15 +6,17 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * The one codec of an entry (durability F2): the same bytes in memory, on the wire and on every
- * disk. Little-endian: payload length (4), type (1), flags (1), zero (2), term (8), index (8),
- * replicated time in ns (8), CRC32C of the payload (4), CRC32C of the 36 bytes before (4), payload.
+ * The binary format of a log entry, identical in memory, on the wire and on disk (durability F2).
+ *
+ * <p>Fields are little-endian, with sizes in bytes: payload length (4), type (1), flags (1),
+ * reserved zeros (2), term (8), index (8), replicated time in nanoseconds (8), payload CRC32C (4),
+ * CRC32C of the preceding 36 bytes (4), then the payload.
  */
 public final class Frame {
   /** Length of the header before the payload. */
   public static final int HEADER_BYTES = 40;
 
-  /** No frame is larger, whatever a length field says. */
+  /** The maximum payload size. A header with a larger length is invalid. */
   public static final int MAX_PAYLOAD_BYTES = 64 << 20;
 
   private static final int TYPE = 4;
@@ -32,7 +34,7 @@ public final class Frame {
 
   private Frame() {}
 
-  /** Writes the header before a payload that already stands at {@code at + HEADER_BYTES}. */
+  /** Writes the header for a payload already stored at {@code at + HEADER_BYTES}. */
   static void seal(
       byte[] b, int at, int payloadLength, EntryType type, EntryId id, long time, CRC32C crc) {
     INT.set(b, at, payloadLength);
@@ -49,8 +51,8 @@ public final class Frame {
   }
 
   /**
-   * Whether a whole and intact header stands at {@code at}, with a length that may be believed and
-   * no flag that this version does not know. The payload may still be cut short or damaged.
+   * Returns whether a complete header with a matching checksum and an allowed length starts at
+   * {@code at}. Does not check the flags or the payload.
    */
   public static boolean headerIsValid(byte[] b, int at, int limit, CRC32C crc) {
     if (limit - at < HEADER_BYTES) {
@@ -64,7 +66,7 @@ public final class Frame {
         && length <= MAX_PAYLOAD_BYTES;
   }
 
-  /** Whether the payload behind a valid header agrees with the checksum there. */
+  /** Returns whether the payload is complete and matches its checksum. The header must be valid. */
   public static boolean payloadIsValid(byte[] b, int at, int limit, CRC32C crc) {
     int length = payloadLength(b, at);
     if (limit - at - HEADER_BYTES < length) {
@@ -75,7 +77,7 @@ public final class Frame {
     return (int) crc.getValue() == payloadCrc(b, at);
   }
 
-  /** Bytes of the payload. */
+  /** Returns the payload length in bytes. */
   public static int payloadLength(byte[] b, int at) {
     return (int) INT.get(b, at);
   }
@@ -85,12 +87,12 @@ public final class Frame {
     return b[at + TYPE];
   }
 
-  /** 0: this version knows no flag. */
+  /** Returns the flags. This version defines none and requires 0. */
   public static byte flags(byte[] b, int at) {
     return b[at + FLAGS];
   }
 
-  /** 0: this version knows no such bit. */
+  /** Returns a nonzero value if any reserved bit is set. This version requires 0. */
   public static int reserved(byte[] b, int at) {
     return b[at + RESERVED] | b[at + RESERVED + 1];
   }
@@ -110,7 +112,7 @@ public final class Frame {
     return (long) LONG.get(b, at + TIME);
   }
 
-  /** The payload's CRC32C, as the header says. */
+  /** Returns the payload CRC32C stored in the header. */
   public static int payloadCrc(byte[] b, int at) {
     return (int) INT.get(b, at + PAYLOAD_CRC);
   }

@@ -1,13 +1,13 @@
 package io.bowline.raft.model;
 
-/** One Raft group's name within its cluster: 1 to 63 of {@code [A-Za-z0-9._-]}. */
+/** A Raft group's name within its cluster: 1 to 63 characters from {@code [A-Za-z0-9._-]}. */
 public record GroupId(String value) implements Comparable<GroupId> {
-  /** Refuses a name that is not 1 to 63 of {@code [A-Za-z0-9._-]}. */
+  /** Throws {@link IllegalArgumentException} if the name is invalid. */
   public GroupId {
     IdValidator.require("group id", value);
   }
 
-  /** The id of that name. */
+  /** Returns the group ID with the given name. */
   public static GroupId of(String value) {
     return new GroupId(value);
   }

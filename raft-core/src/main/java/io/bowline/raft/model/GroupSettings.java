@@ -4,19 +4,22 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The settings that change the result of apply or bound a promise. They stand in the membership
- * entry, so that they are the same on every replica at every index.
+ * Settings that affect how entries are applied or that limit leases. They are stored in the
+ * membership entry, so all replicas use the same values at each index.
  *
- * @param sessionLifetimeNanos a session unused for so long, by replicated time, expires
- * @param maxSessions more than these evict the least recently used one, or are refused while that
- *     one was used within the last minute; where openers have names, the least recently used one of
- *     the name with the most goes
- * @param maxRepliesPerSession replies kept for one session
- * @param maxReplyBytes bytes of the replies kept for all sessions; one session keeps at most a
- *     sixteenth before its next command
- * @param leaseBoundNanos the longest lease a leader may ask for; 0 allows none
- * @param featureLevel the format that entries may use
- * @param applicationLevel the application's own: what its commands may use; from 1
+ * @param sessionLifetimeNanos the idle time, in replicated time, after which a session expires; 1 s
+ *     to 365 days
+ * @param maxSessions the session limit, 1 to 1,000,000. At the limit, a new session evicts the
+ *     least recently used one, or is refused if that one was used in the last minute. If clients
+ *     are identified by name, the least recently used session of the name with the most sessions is
+ *     evicted
+ * @param maxRepliesPerSession the number of cached replies per session, 1 to 1,048,576
+ * @param maxReplyBytes the total size of cached replies, 1 KiB to 1 TiB. One session may hold at
+ *     most a sixteenth before its next command
+ * @param leaseBoundNanos the longest lease that a leader may request, up to 1 minute; 0 disables
+ *     leases
+ * @param featureLevel the library format level that entries may use
+ * @param applicationLevel the application-defined level that commands may use, at least 1
  */
 public record GroupSettings(
     long sessionLifetimeNanos,
@@ -29,7 +32,7 @@ public record GroupSettings(
   /** The default of {@code maxReplyBytes}: 64 MiB. */
   public static final long DEFAULT_REPLY_BYTES = 64L << 20;
 
-  /** At the first application level. */
+  /** Creates settings with application level 1. */
   public GroupSettings(
       long sessionLifetimeNanos,
       int maxSessions,
@@ -47,7 +50,7 @@ public record GroupSettings(
         1);
   }
 
-  /** The same with the default bound on the bytes of replies. */
+  /** Creates settings with application level 1 and {@link #DEFAULT_REPLY_BYTES}. */
   public GroupSettings(
       long sessionLifetimeNanos,
       int maxSessions,
@@ -63,7 +66,7 @@ public record GroupSettings(
         featureLevel);
   }
 
-  /** Notes every component that is out of its range; for settings that a person has chosen. */
+  /** Validates user-supplied settings, adding each out-of-range value to {@code problems}. */
   public void check(Problems problems) {
     problems.within(
         "sessionLifetime",
@@ -79,7 +82,10 @@ public record GroupSettings(
     problems.within("applicationLevel", applicationLevel, 1, Integer.MAX_VALUE);
   }
 
-  /** Whether a table of sessions can work by them at all; others come in no entry. */
+  /**
+   * Whether the values meet the minimum that the session table needs. A membership entry that fails
+   * this is rejected.
+   */
   boolean areUsable() {
     return sessionLifetimeNanos > 0
         && maxSessions > 0
@@ -90,12 +96,15 @@ public record GroupSettings(
         && applicationLevel > 0;
   }
 
-  /** One hour, 10,000 sessions, 4,096 replies each and 64 MiB of them in all, no leases. */
+  /**
+   * Returns the defaults: a session lifetime of one hour, 10,000 sessions, 4,096 replies per
+   * session, 64 MiB of replies in total, and no leases.
+   */
   public static GroupSettings defaults() {
     return new GroupSettings(TimeUnit.HOURS.toNanos(1), 10_000, 4_096, 0, Membership.FEATURE_LEVEL);
   }
 
-  /** The same at other levels. */
+  /** Returns a copy with the given feature and application levels. */
   public GroupSettings withLevels(int features, int application) {
     return new GroupSettings(
         sessionLifetimeNanos,

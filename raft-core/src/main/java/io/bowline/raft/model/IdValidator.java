@@ -2,7 +2,10 @@ package io.bowline.raft.model;
 
 import org.jspecify.annotations.Nullable;
 
-/** The one rule for every name that a person gives: 1 to 63 of {@code [A-Za-z0-9._-]}. */
+/**
+ * Validates cluster, group and node IDs: 1 to 63 characters from {@code [A-Za-z0-9._-]}, other than
+ * "." and "..".
+ */
 final class IdValidator {
   private static final int MAX_LENGTH = 63;
 
@@ -14,7 +17,7 @@ final class IdValidator {
     }
     if (value.equals(".") || value.equals("..")) {
       throw new IllegalArgumentException(
-          what + " '" + value + "' is no name of a directory: choose another one");
+          what + " '" + value + "' cannot be used as a directory name: choose another one");
     }
     if (value.isEmpty() || value.length() > MAX_LENGTH) {
       throw refused(what, value);
@@ -32,6 +35,6 @@ final class IdValidator {
 
   private static IllegalArgumentException refused(String what, String value) {
     return new IllegalArgumentException(
-        what + " '" + value + "' is not 1 to 63 of [A-Za-z0-9._-]: choose a name of these");
+        what + " '" + value + "' must be 1 to 63 characters from [A-Za-z0-9._-]");
   }
 }

@@ -3,14 +3,17 @@ package io.bowline.raft.model;
 import java.util.HexFormat;
 import java.util.random.RandomGenerator;
 
-/** 128 random bits drawn when a directory is made: the same node on a new disk is another one. */
+/**
+ * A random 128-bit ID assigned when a data directory is created. A node that restarts on an empty
+ * disk gets a new incarnation and counts as a different replica.
+ */
 public record Incarnation(long high, long low) {
-  /** Draws a new one. */
+  /** Generates a random incarnation. */
   public static Incarnation draw(RandomGenerator random) {
     return new Incarnation(random.nextLong(), random.nextLong());
   }
 
-  /** Reads what {@link #toString} wrote. */
+  /** Parses the 32 hex digits produced by {@link #toString}. */
   public static Incarnation parse(String text) {
     if (text.length() != 32) {
       throw new IllegalArgumentException("incarnation '" + text + "' is not 32 hex digits");

@@ -3,19 +3,19 @@ package io.bowline.raft.model;
 import java.util.List;
 
 /**
- * All that the protocol has to know of a log that was read back.
+ * The metadata that the Raft core needs about a recovered log.
  *
- * @param before the entry before the first one ({@link EntryId#ZERO} without a snapshot)
- * @param runs the terms of the entries, oldest first, without a gap; empty if there are none
+ * @param before the entry preceding the first one ({@link EntryId#ZERO} without a snapshot)
+ * @param runs contiguous term runs, oldest first; empty if the log is empty
  * @param memberships the membership entries in the log, oldest first
- * @param lastTime replicated time of {@link #last}, ns; 0 for {@link EntryId#ZERO}
+ * @param lastTime the replicated time of {@link #last} in nanoseconds; 0 for {@link EntryId#ZERO}
  */
 public record LogShape(
     EntryId before, List<TermRun> runs, List<EntryBatch.MembershipAt> memberships, long lastTime) {
   /** A log that never held an entry. */
   public static final LogShape EMPTY = new LogShape(EntryId.ZERO, List.of(), List.of(), 0);
 
-  /** The last entry, or what stands before the first if there is none. */
+  /** Returns the last entry, or {@code before} if the log is empty. */
   public EntryId last() {
     if (runs.isEmpty()) {
       return before;

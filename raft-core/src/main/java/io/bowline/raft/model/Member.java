@@ -5,18 +5,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member as a membership entry names it.
+ * A group member as recorded in a membership entry.
  *
- * @param id its name
- * @param incarnation the directory that counts; {@code null} only in a list that no group was
- *     founded by yet
- * @param address where its transport listens, {@code host:port}
- * @param role what it counts for
- * @param priority higher is preferred as leader; 0 is neutral
- * @param featureLevel the newest format that it can read
- * @param applicationLevel the newest level of the application's own that it knows
- * @param attributes what its operator wants others to know of it, a zone or an HTTP address: at
- *     most {@link #MAX_ATTRIBUTES}, each of at most {@link #MAX_ATTRIBUTE_BYTES} bytes of UTF-8
+ * @param id the node ID
+ * @param incarnation identifies the member's data directory; null only in an initial member list
+ *     before bootstrap
+ * @param address the transport's {@code host:port}
+ * @param role determines which quorums include the member
+ * @param priority higher values are preferred as leader; 0 is neutral
+ * @param featureLevel the highest library format level that the member can read
+ * @param applicationLevel the highest application-defined level that the member supports
+ * @param attributes operator-defined labels, such as a zone or an HTTP address: at most {@link
+ *     #MAX_ATTRIBUTES}, each at most {@link #MAX_ATTRIBUTE_BYTES} bytes of UTF-8
  */
 public record Member(
     NodeId id,
@@ -27,26 +27,26 @@ public record Member(
     int featureLevel,
     int applicationLevel,
     List<String> attributes) {
-  /** So many attributes has a member at most. */
+  /** The maximum number of attributes per member. */
   public static final int MAX_ATTRIBUTES = 16;
 
-  /** So long is an attribute at most, in UTF-8. */
+  /** The maximum size of an attribute in UTF-8 bytes. */
   public static final int MAX_ATTRIBUTE_BYTES = 64;
 
   /**
-   * The part of a member in votes and majorities; the middle three roles occur in a joint
-   * configuration only (§6).
+   * A member's role in quorums. {@code JOINING}, {@code LEAVING} and {@code DEMOTING} occur only in
+   * a joint configuration (§6).
    */
   public enum Role {
-    /** Votes and is counted, in both sets of a joint configuration. */
+    /** A voter. In a joint configuration it belongs to both the old and the new voter set. */
     VOTER(1),
-    /** Will be a voter: counted in the incoming set only. */
+    /** A voter being added. It belongs only to the new voter set. */
     JOINING(2),
-    /** Was a voter and goes: counted in the outgoing set only. */
+    /** A voter being removed. It belongs only to the old voter set. */
     LEAVING(3),
-    /** Was a voter and becomes a learner: counted in the outgoing set only. */
+    /** A voter becoming a learner. It belongs only to the old voter set. */
     DEMOTING(4),
-    /** Receives entries, never votes and is never counted. */
+    /** A member that receives entries but counts toward no quorum. */
     LEARNER(5);
 
     private final byte code;
@@ -55,12 +55,14 @@ public record Member(
       this.code = (byte) code;
     }
 
-    /** The byte in a membership entry. */
+    /** Returns the code stored in a membership entry. */
     public byte code() {
       return code;
     }
 
-    /** The role of that byte; throws IllegalArgumentException if none is known by it. */
+    /**
+     * Returns the role for a code, or throws {@link NewerFormatException} if the code is unknown.
+     */
     public static Role of(byte code) {
       for (Role role : values()) {
         if (role.code == code) {
@@ -70,17 +72,17 @@ public record Member(
       throw new NewerFormatException("member role " + code);
     }
 
-    /** Counted in the incoming (or only) majority. */
+    /** Returns whether this role votes in the new (or only) configuration. */
     public boolean votesIncoming() {
       return this == VOTER || this == JOINING;
     }
 
-    /** Counted in the outgoing majority of a joint configuration. */
+    /** Returns whether this role votes in the old half of a joint configuration. */
     public boolean votesOutgoing() {
       return this == VOTER || this == LEAVING || this == DEMOTING;
     }
 
-    /** Counted in one of the majorities at least. */
+    /** Returns whether this role votes in either configuration. */
     public boolean votes() {
       return this != LEARNER;
     }
@@ -91,7 +93,7 @@ public record Member(
     }
   }
 
-  /** Keeps the attributes; refuses too many of them, and one that is too long. */
+  /** Copies the attributes. Throws {@link IllegalArgumentException} if they exceed the limits. */
   public Member {
     attributes = List.copyOf(attributes);
     if (attributes.size() > MAX_ATTRIBUTES) {
@@ -118,7 +120,7 @@ public record Member(
     }
   }
 
-  /** A member at the first application level. */
+  /** Creates a member with application level 1. */
   public Member(
       NodeId id,
       @Nullable Incarnation incarnation,
@@ -130,7 +132,7 @@ public record Member(
     this(id, incarnation, address, role, priority, featureLevel, 1, attributes);
   }
 
-  /** The same without attributes. */
+  /** Creates a member with application level 1 and no attributes. */
   public Member(
       NodeId id,
       @Nullable Incarnation incarnation,
@@ -141,46 +143,46 @@ public record Member(
     this(id, incarnation, address, role, priority, featureLevel, List.of());
   }
 
-  /** A voter whose directory is not named yet. */
+  /** Creates a voter for an initial member list. Bootstrap fills in its incarnation. */
   public static Member voter(NodeId id, String address) {
     return new Member(id, null, address, Role.VOTER, 0, Membership.FEATURE_LEVEL);
   }
 
-  /** The directory that counts as this member; {@code null} until one is named. */
+  /** Returns this member's node ID and incarnation, or null if the incarnation is not yet known. */
   public @Nullable Peer peer() {
     return incarnation == null ? null : new Peer(id, incarnation);
   }
 
-  /** Whether it is this directory that counts as the member. */
+  /** Returns whether the peer has this member's node ID and incarnation. */
   public boolean is(Peer peer) {
     return id.equals(peer.id()) && peer.incarnation().equals(incarnation);
   }
 
-  /** The same member, named. */
+  /** Returns a copy with the given incarnation. */
   public Member named(Incarnation heard) {
     return new Member(
         id, heard, address, role, priority, featureLevel, applicationLevel, attributes);
   }
 
-  /** The same member in another role. */
+  /** Returns a copy with the given role. */
   public Member as(Role next) {
     return new Member(
         id, incarnation, address, next, priority, featureLevel, applicationLevel, attributes);
   }
 
-  /** The same member at another address. */
+  /** Returns a copy with the given address. */
   public Member at(String place) {
     return new Member(
         id, incarnation, place, role, priority, featureLevel, applicationLevel, attributes);
   }
 
-  /** The same member, described anew. */
+  /** Returns a copy with the given priority and attributes. */
   public Member described(int preference, List<String> told) {
     return new Member(
         id, incarnation, address, role, preference, featureLevel, applicationLevel, told);
   }
 
-  /** The same member, able to do what those levels allow. */
+  /** Returns a copy with the given supported feature and application levels. */
   public Member able(int features, int application) {
     return new Member(id, incarnation, address, role, priority, features, application, attributes);
   }

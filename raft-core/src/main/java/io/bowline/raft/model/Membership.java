@@ -11,24 +11,24 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a group and its settings; effective as soon as its entry is appended (§6).
+ * A group's members and settings. A membership takes effect as soon as its entry is appended (§6).
  *
- * @param members sorted by id; an id stands there twice while one directory of it takes the place
- *     of another (identity 18)
- * @param settings what is the same for all
- * @param removed the last {@link #MAX_REMOVED} directories that were members and are none any more,
- *     oldest first: none of them is ever named again (identity 17)
- * @param origin the wish of which it is a step
+ * @param members sorted by ID; an ID appears twice while one incarnation replaces another (identity
+ *     18)
+ * @param settings the group-wide settings
+ * @param removed the last {@link #MAX_REMOVED} removed replicas, oldest first; they cannot be added
+ *     again (identity 17)
+ * @param origin the change request that produced this membership
  */
 public record Membership(
     List<Member> members, GroupSettings settings, List<Removal> removed, Origin origin) {
   /** The newest format that this library reads and writes. */
   public static final int FEATURE_LEVEL = 1;
 
-  /** So many members has a group at most. */
+  /** The maximum number of members in a group. */
   public static final int MAX_MEMBERS = 64;
 
-  /** So many removed directories are remembered. */
+  /** The maximum number of removed replicas that a membership remembers. */
   public static final int MAX_REMOVED = 64;
 
   private static final int FORMAT = 1;
@@ -38,7 +38,10 @@ public record Membership(
           .thenComparingLong(m -> m.incarnation() == null ? 0 : m.incarnation().high())
           .thenComparingLong(m -> m.incarnation() == null ? 0 : m.incarnation().low());
 
-  /** Sorts the members; refuses a duplicate, more than 64 members, and a group of no voter. */
+  /**
+   * Sorts the members. Throws {@link IllegalArgumentException} for a duplicate, more than 64
+   * members, or no voter.
+   */
   public Membership {
     members = members.stream().sorted(ORDER).toList();
     removed =
@@ -60,12 +63,15 @@ public record Membership(
     }
   }
 
-  /** A membership by which nobody was removed yet. */
+  /** Creates a membership with no removal history. */
   public Membership(List<Member> members, GroupSettings settings) {
     this(members, settings, List.of(), Origin.NONE);
   }
 
-  /** Two directories of one id, of which at most one is counted in each majority (identity 18). */
+  /**
+   * Whether two members with the same ID are distinct incarnations that never vote in the same set
+   * (identity 18).
+   */
   private static boolean takesTurns(Member one, Member other) {
     return one.incarnation() != null
         && other.incarnation() != null
@@ -80,8 +86,8 @@ public record Membership(
   }
 
   /**
-   * That member, or {@code null} if the membership does not name it; of two directories the one
-   * that was there first.
+   * Returns the member with the ID, or null. While a voter is replaced under the same ID, returns
+   * the old incarnation.
    */
   public @Nullable Member member(NodeId id) {
     Member found = null;
@@ -93,7 +99,7 @@ public record Membership(
     return found;
   }
 
-  /** The member that is this directory; {@code null} if the membership does not name it. */
+  /** Returns the member with the peer's node ID and incarnation, or null. */
   public @Nullable Member member(Peer directory) {
     for (Member member : members) {
       if (member.is(directory)) {
@@ -103,17 +109,17 @@ public record Membership(
     return null;
   }
 
-  /** For people: each member's id, role and address. */
+  /** Returns each member's ID, role and address for display. */
   public List<String> describe() {
     return members.stream().map(m -> m.id() + " " + m.role() + " " + m.address()).toList();
   }
 
-  /** Whether two majorities have to agree. */
+  /** Returns whether this is a joint configuration, which needs a majority of both voter sets. */
   public boolean isJoint() {
     return members.stream().anyMatch(m -> m.role().isJoint());
   }
 
-  /** The same membership with that member's directory named: how a founding record is made. */
+  /** Returns a copy with the given member's incarnation set. Used to build the bootstrap record. */
   public Membership naming(NodeId id, Incarnation directory) {
     return new Membership(
         members.stream().map(m -> m.id().equals(id) ? m.named(directory) : m).toList(),
@@ -122,7 +128,10 @@ public record Membership(
         origin);
   }
 
-  /** The index that removed that directory; empty if none did, as far as it is remembered. */
+  /**
+   * Returns the log index at which the incarnation was removed, or empty if no removal is
+   * remembered.
+   */
   public OptionalLong removedAt(Incarnation directory) {
     for (int i = 0; i < removed.size(); i++) {
       if (removed.get(i).incarnation().equals(directory)) {
@@ -132,14 +141,16 @@ public record Membership(
     return OptionalLong.empty();
   }
 
-  /** Whether it names that very directory: only such a one counts (identity 13). */
+  /**
+   * Returns whether the peer is a member. Both node ID and incarnation must match (identity 13).
+   */
   public boolean names(Peer peer) {
     return member(peer) != null;
   }
 
   /**
-   * Of ids, roles and settings, without addresses, incarnations and members' feature levels: what
-   * the initial lists of one group have in common (identity 9).
+   * Returns a hash of the IDs, roles, priorities and settings, on which all initial members must
+   * agree (identity 9). Excludes addresses, incarnations, attributes and levels.
    */
   public long listHash() {
     List<Member> bare =
@@ -147,7 +158,7 @@ public record Membership(
     return FoundingId.of(new Membership(bare, settings.withLevels(1, 1))).high();
   }
 
-  /** CRC32C of the encoded form: a handshake compares the initial lists by it. */
+  /** Returns the CRC32C of the encoded membership. */
   public long hash() {
     CRC32C crc = new CRC32C();
     crc.update(encode());
@@ -194,7 +205,10 @@ public record Membership(
     return out.array();
   }
 
-  /** Reads what {@link #encode} wrote; throws IllegalArgumentException on anything else. */
+  /**
+   * Decodes the output of {@link #encode}. Throws {@link IllegalArgumentException} if it is
+   * malformed.
+   */
   public static Membership decode(ByteBuffer bytes) {
     try {
       ByteBuffer in = bytes.slice().order(ByteOrder.LITTLE_ENDIAN);
@@ -213,7 +227,7 @@ public record Membership(
               in.getInt(),
               in.getInt());
       if (!settings.areUsable()) {
-        throw new IllegalArgumentException("a membership entry holds " + settings);
+        throw new IllegalArgumentException("a membership entry has invalid settings: " + settings);
       }
       List<Member> members = new ArrayList<>();
       for (int i = 0; i < count; i++) {

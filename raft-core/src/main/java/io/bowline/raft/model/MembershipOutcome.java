@@ -2,75 +2,81 @@ package io.bowline.raft.model;
 
 import org.jspecify.annotations.Nullable;
 
-/** The end of an operator's change of the membership. */
+/** The result of a membership change request. */
 public sealed interface MembershipOutcome {
-  /** It is in force and committed, or was so before. */
+  /** The change is committed, or was already in effect. */
   record Done(long index, Membership membership) implements MembershipOutcome {}
 
   /**
-   * Another membership is in force than the caller has read, and by it the wish is not true:
-   * nothing was changed.
+   * The membership has changed since the caller read it and does not satisfy the request. Nothing
+   * was changed.
    */
   record Conflict(long index, Membership membership) implements MembershipOutcome {}
 
   /**
-   * The wish is not done and will not be. Nothing was changed, but that a node which was to become
-   * a voter may be left as a learner; the message says so.
+   * The change was refused and will not take effect. A node that was to become a voter may remain
+   * as a learner, in which case the message says so.
    *
-   * @param leader with {@link Reason#NOT_LEADER}: who leads, if this node knows
+   * @param leader for {@link Reason#NOT_LEADER}, the leader if known
    */
   record Refused(Reason reason, String message, @Nullable NodeId leader)
       implements MembershipOutcome {
-    /** A refusal by the leader itself. */
+    /** Creates a refusal without a leader hint. */
     public Refused(Reason reason, String message) {
       this(reason, message, null);
     }
   }
 
-  /** It may be in force, or come into force: ask whoever leads again, with {@code readIndex}. */
+  /**
+   * The change may have taken effect, or may do so later. Repeat the request on the current leader
+   * with {@code readIndex}.
+   */
   record Unknown(long readIndex, String reason) implements MembershipOutcome {}
 
-  /** Why a change is refused; the message names members and the way out. */
+  /** Why a change was refused. The message gives the affected members and the remedy. */
   enum Reason {
-    /** This node does not lead. */
+    /** This node is not the leader. */
     NOT_LEADER,
     /** The leader has not committed an entry of its own term yet (§6): ask again soon. */
     NOT_READY,
     /** Another change is under way. */
     RUNNING,
-    /** The membership does not name it. */
+    /** The node is not a member. */
     UNKNOWN_MEMBER,
-    /** It is a learner and a voter was meant, or the reverse. */
+    /** The change requires a voter but the member is a learner, or the reverse. */
     WRONG_ROLE,
-    /** The directory that shall take a member's place is that member. */
+    /** The replacement is the same replica as the member that it should replace. */
     SAME_DIRECTORY,
-    /** That id is a member's, with another directory or at another address. */
+    /** A member already has this ID, with a different incarnation or address. */
     ID_TAKEN,
-    /** Another member is there. */
+    /** Another member has this address. */
     ADDRESS_TAKEN,
-    /** That directory was a member and was removed (identity 17). */
+    /** This replica was removed earlier and cannot rejoin (identity 17). */
     REMOVED,
     /** No voter would be left. */
     LAST_VOTER,
-    /** There are 64 members. */
+    /** The group would exceed 64 members. */
     TOO_MANY,
-    /** A member cannot read what the group would write, or has not said that it can. */
+    /** A member does not support the required level, or has not yet reported that it does. */
     TOO_OLD,
-    /** No directory that could be added has answered at that address in time. */
+    /** No eligible replica responded at the address in time. */
     NOT_REACHED,
-    /** The learner does not have what the leader has; unless forced. */
+    /** The learner has not caught up with the leader. Forcing the change skips this check. */
     NOT_CAUGHT_UP,
-    /** No majority of the new configuration is known to be alive; unless forced. */
+    /**
+     * No majority of the new configuration is known to be alive. Forcing the change skips this
+     * check.
+     */
     NO_QUORUM,
-    /** The member is there already. */
+    /** The member already has the requested address. */
     UNCHANGED,
     /** A value is out of its range. */
     INVALID,
-    /** An operator has ended it while it waited. */
+    /** An operator cancelled the change while it was waiting. */
     CANCELLED,
-    /** There is no room for another entry. */
+    /** The disk has no space for another entry. */
     DISK_FULL,
-    /** The node is closed, or its group is not founded. */
+    /** The node is closed, or its group has not completed bootstrap. */
     NOT_SERVED
   }
 }

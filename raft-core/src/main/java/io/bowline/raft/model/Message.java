@@ -3,23 +3,30 @@ package io.bowline.raft.model;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One message from a node to another. Each names its sender and the term that it speaks for (§5.1).
- */
+/** A Raft message between nodes. Every message carries its sender and a term (§5.1). */
 public sealed interface Message {
-  /** No term, index, round or time is larger: adding to one never overflows. */
+  /**
+   * The largest valid term, index, round or time. It leaves headroom so that additions cannot
+   * overflow.
+   */
   long MAX_NUMBER = (1L << 62) - 1;
 
-  /** Above any replication: a leader would begin a thousand streams a second for twelve days. */
+  /**
+   * The largest valid replication stream number. Reaching it would take a thousand new streams per
+   * second for twelve days.
+   */
   int MAX_REPLICATION = 1 << 30;
 
-  /** A part of a snapshot has at most so many bytes. */
+  /** The maximum size of a snapshot chunk in bytes. */
   int MAX_CHUNK_BYTES = 1 << 20;
 
-  /** A refusal tells so many term runs: that many differing terms are that many failed leaders. */
+  /**
+   * The maximum number of term runs in a rejection. Each conflicting run implies a failed leader,
+   * so more are rarely needed.
+   */
   int MAX_RUNS = 64;
 
-  /** Why nobody can have meant this message; null if it may be heard. Decoders ask it. */
+  /** Returns why this message is malformed, or null if it is valid. Decoders must call this. */
   default @Nullable String problem() {
     return MessageValidator.problem(this);
   }
@@ -27,23 +34,33 @@ public sealed interface Message {
   /** The sender. */
   NodeId from();
 
-  /** The term it speaks for. */
+  /** Returns the sender's term, or the proposed term for a pre-vote request or grant. */
   long term();
 
-  /** "Would you vote for me in this term?" Nobody has entered that term yet (thesis §9.6). */
+  /**
+   * Asks whether the receiver would vote for the sender in {@code term}, without changing either
+   * node's term (thesis §9.6).
+   */
   record PreVote(NodeId from, long term, EntryId last) implements Message {}
 
-  /** A grant speaks for the term that was asked for; a refusal for the refuser's own. */
+  /**
+   * The reply to {@link PreVote}. A grant carries the proposed term; a rejection carries the
+   * sender's current term.
+   */
   record PreVoteReply(NodeId from, long term, boolean granted) implements Message {}
 
-  /** {@code transfer}: the leader itself asked for this election (thesis §3.10). */
+  /**
+   * Requests a vote (§5.2). {@code transfer} is true if the election is part of a leadership
+   * transfer (thesis §3.10).
+   */
   record RequestVote(NodeId from, long term, EntryId last, boolean transfer) implements Message {}
 
   /** An answer to {@link RequestVote} (§5.2). */
   record VoteReply(NodeId from, long term, boolean granted) implements Message {}
 
   /**
-   * The only message that holds entries (§5.3). {@code replication} numbers the stream to one peer.
+   * Replicates log entries (§5.3). {@code replication} identifies the leader's replication stream
+   * to this peer.
    */
   record AppendEntries(
       NodeId from, long term, int replication, EntryId prev, EntryBatch entries, long commit)
@@ -60,10 +77,10 @@ public sealed interface Message {
   }
 
   /**
-   * {@code matched}: the log agrees with the leader's up to {@code matchIndex} and is durable so
-   * far. Otherwise {@code matchIndex} is the index of {@code prev} that was refused, {@code
-   * lastIndex} the end of the follower's log, and {@code runs} its term runs below the gap, newest
-   * first, at most 64.
+   * The reply to {@link AppendEntries}. If {@code matched}, the follower's log matches the leader's
+   * and is durable up to {@code matchIndex}. Otherwise {@code matchIndex} is the rejected {@code
+   * prev} index, {@code lastIndex} is the follower's last index, and {@code runs} holds up to 64 of
+   * its term runs before the mismatch, newest first.
    */
   record AppendReply(
       NodeId from,
@@ -86,8 +103,8 @@ public sealed interface Message {
   }
 
   /**
-   * A part of the snapshot behind which the leader's log begins (§7). {@code size} is that of the
-   * whole; {@code last} the last entry that it holds.
+   * A chunk of the leader's snapshot (§7). {@code size} is the total snapshot size in bytes, and
+   * {@code last} is the last entry that the snapshot includes.
    */
   record SnapshotChunk(
       NodeId from,
@@ -100,17 +117,21 @@ public sealed interface Message {
       Payload bytes)
       implements Message {}
 
-  /** So much of that snapshot is here: the next part begins there. */
+  /** Acknowledges snapshot bytes up to {@code offset}, where the next chunk must start. */
   record SnapshotReply(NodeId from, long term, int replication, SnapshotId id, long offset)
       implements Message {}
 
   /**
-   * Said with each answer to a heartbeat: this node has log and ballot, and no state. It needs a
-   * snapshot that holds at least that index, whatever it matches (durability P6).
+   * Sent with each heartbeat reply by a node that has its log, term and vote but has lost its state
+   * machine state. It needs a snapshot covering {@code atLeast}, regardless of its match index
+   * (durability P6).
    */
   record StateLostReply(NodeId from, long term, int replication, long atLeast) implements Message {}
 
-  /** {@code commit} is min(commitIndex, this peer's match); {@code leaseNanos} 0 asks for none. */
+  /**
+   * A leader heartbeat. {@code commit} is the smaller of the commit index and the peer's match
+   * index. {@code leaseNanos} is the requested lease, or 0 for none.
+   */
   record Heartbeat(
       NodeId from, long term, int replication, long round, long commit, long leaseNanos)
       implements Message {
@@ -126,11 +147,13 @@ public sealed interface Message {
   }
 
   /**
-   * An answer to {@link Heartbeat}; waits for the ballot of its term only (durability O4).
+   * The reply to {@link Heartbeat}. It waits only for the term and vote to be durable, not for log
+   * writes (durability O4).
    *
-   * @param applied the last index whose effect is in its state machine
-   * @param full whether its disk has no room, so that it takes no entries (durability D-e)
-   * @param promisedNanos for so long it votes for nobody (protocol 31); 0 promises nothing
+   * @param applied the sender's last applied index
+   * @param full whether the sender's disk is full, so that it accepts no entries (durability D-e)
+   * @param promisedNanos the lease grant, during which the sender will not vote (protocol 31); 0
+   *     for none
    */
   record HeartbeatReply(
       NodeId from,
@@ -141,7 +164,7 @@ public sealed interface Message {
       boolean full,
       long promisedNanos)
       implements Message {
-    /** Of a node that has room, and has applied nothing. */
+    /** Creates a reply with applied index 0, free disk space and no lease grant. */
     public HeartbeatReply(NodeId from, long term, int replication, long round) {
       this(from, term, replication, round, 0, false, 0);
     }
@@ -157,32 +180,42 @@ public sealed interface Message {
     }
   }
 
-  /** The leader goes, and this voter has all of its log: it campaigns at once (thesis §3.10). */
+  /**
+   * Tells an up-to-date voter to start an election immediately, to transfer leadership (thesis
+   * §3.10).
+   */
   record TimeoutNow(NodeId from, long term) implements Message {}
 
-  /** The leader uses no lease for the rest of its term: promises bind no more (protocol 32). */
+  /**
+   * Releases a voter from its lease grant. The leader uses no lease for the rest of its term
+   * (protocol 32).
+   */
   record Release(NodeId from, long term) implements Message {}
 
-  /** An answer to {@link Release}: it would vote. */
+  /** Acknowledges {@link Release}: the sender is free to vote again. */
   record ReleaseReply(NodeId from, long term) implements Message {}
 
   /**
-   * A member asks its leader up to where it must apply to answer the reads that wait (protocol 33).
+   * Asks the leader for the index that a member must apply before serving its pending reads
+   * (protocol 33).
    *
-   * @param question never used again by that directory
+   * @param question the request ID, which this replica never reuses
    */
   record ReadIndex(NodeId from, long term, long question) implements Message {}
 
-  /** All that was committed when the question left stands at or below that index. */
+  /**
+   * The reply to {@link ReadIndex}. {@code index} covers every entry committed before the request
+   * was sent.
+   */
   record ReadIndexReply(NodeId from, long term, long question, long index) implements Message {}
 
   /**
-   * In place of a heartbeat: no call has come for a while, and this member has all up to {@code
-   * commit}, where the log ends. If it agrees, no more heartbeats come (protocol 36).
+   * A quiesce request, sent instead of a heartbeat when the group is idle and the member has the
+   * entire log, which ends at {@code commit}. Heartbeats stop if the member agrees (protocol 36).
    */
   record Rest(NodeId from, long term, int replication, long round, long commit)
       implements Message {}
 
-  /** An answer to {@link Rest}: it rests. */
+  /** Acknowledges {@link Rest}: the sender has quiesced. */
   record RestReply(NodeId from, long term, long round) implements Message {}
 }

@@ -4,15 +4,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses messages that no correct node sends, whatever the state of the receiver: numbers that
- * would wrap, runs that are none, entries that do not fit their message.
+ * Detects messages that are invalid in any receiver state: out-of-range numbers, malformed term
+ * runs, and entries inconsistent with their message.
  */
 final class MessageValidator {
   private MessageValidator() {}
 
   static @Nullable String problem(Message message) {
     if (!EntryValidator.isNumber(message.term())) {
-      return "there is no term " + message.term();
+      return "term out of range: " + message.term();
     }
     if (message instanceof Message.PreVote ask) {
       return ofLast(ask.last(), ask.term());
@@ -35,7 +35,7 @@ final class MessageValidator {
       return numbers(ask.question());
     } else if (message instanceof Message.ReadIndexReply reply) {
       return reply.index() == 0
-          ? "no leader reads at index 0"
+          ? "the read index must not be 0"
           : numbers(reply.question(), reply.index());
     } else if (message instanceof Message.SnapshotReply reply) {
       return ofReplication(reply.replication(), reply.offset());
@@ -44,11 +44,13 @@ final class MessageValidator {
     } else if (message instanceof Message.SnapshotChunk chunk) {
       return ofChunk(chunk);
     }
-    return null; // votes say yes or no, the words of a hand-over nothing
+    return null; // vote replies and leadership transfer messages have no other numbers
   }
 
   private static @Nullable String ofLast(EntryId last, long term) {
-    return last.term() > term ? "its log ends in a later term than its own: " + last : id(last);
+    return last.term() > term
+        ? "the last entry has a later term than the message: " + last
+        : id(last);
   }
 
   private static @Nullable String ofAppend(Message.AppendEntries append) {
@@ -56,7 +58,7 @@ final class MessageValidator {
     EntryId prev = append.prev();
     String problem = ofReplication(append.replication(), append.commit());
     if (problem != null || id(prev) != null || prev.term() > append.term()) {
-      return problem == null ? "no entry before is " + prev : problem;
+      return problem == null ? "invalid previous entry " + prev : problem;
     }
     if (entries.isEmpty()) {
       return null;
@@ -78,21 +80,26 @@ final class MessageValidator {
     boolean fits = length <= Message.MAX_CHUNK_BYTES && chunk.offset() <= chunk.size() - length;
     return fits
         ? ofLast(chunk.last(), chunk.term())
-        : length + " bytes at " + chunk.offset() + " are no part of " + chunk.size();
+        : "invalid chunk of "
+            + length
+            + " bytes at offset "
+            + chunk.offset()
+            + " for snapshot size "
+            + chunk.size();
   }
 
   private static @Nullable String ofReply(Message.AppendReply reply) {
     String problem = ofReplication(reply.replication(), reply.matchIndex(), reply.lastIndex());
     if (problem == null && reply.matched() && reply.matchIndex() > reply.lastIndex()) {
-      problem = "it matches to " + reply.matchIndex() + ", its log ends at " + reply.lastIndex();
+      problem = "match index " + reply.matchIndex() + " exceeds last index " + reply.lastIndex();
     }
     return problem == null ? ofRuns(reply.runs()) : problem;
   }
 
-  /** Newest first, each directly above the next. */
+  /** Requires contiguous runs with strictly decreasing terms. */
   private static @Nullable String ofRuns(List<TermRun> runs) {
     if (runs.size() > Message.MAX_RUNS) {
-      return runs.size() + " term runs, at most " + Message.MAX_RUNS + " are told";
+      return runs.size() + " term runs exceed the limit of " + Message.MAX_RUNS;
     }
     TermRun above = null;
     for (TermRun run : runs) {
@@ -104,7 +111,7 @@ final class MessageValidator {
               && EntryValidator.isNumber(run.term());
       if (!isRun
           || (above != null && (run.last() != above.first() - 1 || run.term() >= above.term()))) {
-        return "its term runs are none at " + run;
+        return "invalid or out-of-order term run " + run;
       }
       above = run;
     }
@@ -116,20 +123,23 @@ final class MessageValidator {
         EntryValidator.isNumber(id.index())
             && EntryValidator.isNumber(id.term())
             && (id.index() == 0) == (id.term() == 0);
-    return isPlace ? null : "there is no entry " + id;
+    return isPlace ? null : "invalid entry ID " + id;
   }
 
-  /** A replication that nobody reaches would make a follower deaf to all that come. */
+  /**
+   * Bounds the stream number, because a huge one would make the follower ignore all later streams
+   * as stale.
+   */
   private static @Nullable String ofReplication(int replication, long... numbers) {
     return replication < 0 || replication > Message.MAX_REPLICATION
-        ? "no leader comes to replication " + replication + " in its term"
+        ? "replication stream number out of range: " + replication
         : numbers(numbers);
   }
 
   private static @Nullable String numbers(long... numbers) {
     for (long number : numbers) {
       if (!EntryValidator.isNumber(number)) {
-        return "the number " + number + " cannot be";
+        return "number out of range: " + number;
       }
     }
     return null;

@@ -3,18 +3,18 @@ package io.bowline.raft.model;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes that agree with their checksum and were written by a newer version. That is no damage: they
- * are neither skipped nor repaired nor removed, and the newer version goes on with them.
+ * Thrown for intact data that was written by a newer version. The data is not corrupt, so it is
+ * never skipped, repaired or deleted, and the newer version can still use it.
  */
 public final class NewerFormatException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
-  /** Of a version, type or flag that is not known here: some higher level has brought it. */
+  /** Creates an exception for an unknown version, type or flag whose feature level is not known. */
   public NewerFormatException(String what) {
     this(what, (Membership.FEATURE_LEVEL + 1) + " or higher");
   }
 
-  /** Of something that names its level itself. */
+  /** Creates an exception for data that requires the given feature level. */
   public NewerFormatException(String what, int level) {
     this(what, Integer.toString(level));
   }
@@ -29,7 +29,7 @@ public final class NewerFormatException extends IllegalArgumentException {
             + ": start a newer version; see docs/operations/upgrade.md");
   }
 
-  /** Whether that failure is one of these, or was caused by one. */
+  /** Returns whether the failure or any of its causes is a {@code NewerFormatException}. */
   public static boolean caused(@Nullable Throwable failure) {
     return failure != null
         && (failure instanceof NewerFormatException || caused(failure.getCause()));

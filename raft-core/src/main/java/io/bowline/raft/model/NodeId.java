@@ -1,13 +1,13 @@
 package io.bowline.raft.model;
 
-/** One member's name within its cluster: 1 to 63 of {@code [A-Za-z0-9._-]}. */
+/** A node's name within its cluster: 1 to 63 characters from {@code [A-Za-z0-9._-]}. */
 public record NodeId(String value) implements Comparable<NodeId> {
-  /** Refuses a name that is not 1 to 63 of {@code [A-Za-z0-9._-]}. */
+  /** Throws {@link IllegalArgumentException} if the name is invalid. */
   public NodeId {
     IdValidator.require("node id", value);
   }
 
-  /** The id of that name. */
+  /** Returns the node ID with the given name. */
   public static NodeId of(String value) {
     return new NodeId(value);
   }

@@ -1,6 +1,6 @@
 package io.bowline.raft.model;
 
-/** The part a node plays in its term (§5.1). */
+/** A node's Raft role in its current term (§5.1). */
 public enum NodeRole {
   FOLLOWER,
   CANDIDATE,

@@ -1,14 +1,14 @@
 package io.bowline.raft.model;
 
 /**
- * The operator's wish of which a membership is a step. It stands in the entry, so that whoever
- * leads next knows the wish again when it is repeated (protocol 23).
+ * Identifies the change request that produced a membership. It is stored in the entry, so that a
+ * later leader recognizes a retry of the request (protocol 23).
  *
- * @param readIndex of the newest membership that is no step of this wish
- * @param wish a hash of what was asked
- * @param done whether this is its last step
+ * @param readIndex the index of the last membership before this request's first step
+ * @param wish a hash of the requested changes
+ * @param done whether this membership is the request's final step
  */
 public record Origin(long readIndex, long wish, boolean done) {
-  /** Of a membership that nobody has wished for: a founding record. */
+  /** The origin of the initial membership, which no request produced. */
   public static final Origin NONE = new Origin(0, 0, true);
 }

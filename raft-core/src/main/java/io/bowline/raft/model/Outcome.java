@@ -4,29 +4,34 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a proposal or a read. Three answers, because a timeout is neither a yes nor a no.
+ * The result of a proposal or read. There are three cases, because a timeout means neither success
+ * nor failure.
  *
- * @param <R> what the state machine answers
+ * @param <R> the state machine's reply type
  */
 public sealed interface Outcome<R> {
   /**
-   * Applied (or, a read, answered) at {@code index}; {@code reply} is the state machine's.
+   * The command was applied, or the read was served, at {@code index}, with the state machine's
+   * {@code reply}.
    *
-   * @param founding of the group whose log has that index: a group that is founded anew counts anew
+   * @param founding the group's bootstrap ID. Indexes are comparable only within one bootstrap ID
    */
   record Committed<R>(FoundingId founding, long index, R reply) implements Outcome<R> {}
 
-  /** Never applied and never will be: safe to propose again if {@code refusal} is retryable. */
+  /**
+   * The command was not applied and never will be. It is safe to propose again if {@code refusal}
+   * is retryable.
+   */
   record NotCommitted<R>(Refusal refusal, @Nullable NodeId leader) implements Outcome<R> {
-    /** The leader, as far as this node knows. */
+    /** Returns the leader, if the refusing node knew it. */
     public Optional<NodeId> leaderHint() {
       return Optional.ofNullable(leader);
     }
   }
 
   /**
-   * May be applied, now or later; or is, and its reply cannot be given, which the reason says. Only
-   * a session makes a retry safe (thesis §6.3).
+   * The command may have been applied or may be applied later; or it was applied but its reply is
+   * unavailable. {@code reason} gives details. A retry is safe only within a session (thesis §6.3).
    */
   record Unknown<R>(String reason) implements Outcome<R> {}
 }

@@ -5,11 +5,11 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * Bytes that nobody changes any more, compared by content: a part of an array that is shared, not
- * copied. It keeps the whole array alive.
+ * An immutable byte sequence, compared by content. It wraps a range of an array without copying,
+ * and so keeps the entire array in memory.
  */
 public final class Payload {
-  /** No bytes. */
+  /** The empty payload. */
   public static final Payload EMPTY = Payload.of(new byte[0]);
 
   private final byte[] bytes;
@@ -22,27 +22,27 @@ public final class Payload {
     this.length = length;
   }
 
-  /** Takes the array over: the caller must not change it afterwards. */
+  /** Wraps the array without copying. The caller must not modify it afterwards. */
   public static Payload of(byte[] bytes) {
     return new Payload(bytes, 0, bytes.length);
   }
 
   /**
-   * Takes that part of an array over: nobody may change it afterwards.
+   * Wraps a range of the array without copying. The caller must not modify the range afterwards.
    *
-   * @throws IndexOutOfBoundsException if it does not lie within the array
+   * @throws IndexOutOfBoundsException if the range is outside the array
    */
   public static Payload of(byte[] bytes, int offset, int length) {
     Objects.checkFromIndexSize(offset, length, bytes.length);
     return new Payload(bytes, offset, length);
   }
 
-  /** Hands the bytes to a sink, without a copy. */
+  /** Writes the bytes to a sink without copying. */
   public <X extends Exception> void writeTo(EntryBatch.Sink<X> sink) throws X {
     sink.write(bytes, offset, length);
   }
 
-  /** How many bytes. */
+  /** Returns the length in bytes. */
   public int length() {
     return length;
   }

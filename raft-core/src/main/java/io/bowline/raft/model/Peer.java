@@ -1,6 +1,9 @@
 package io.bowline.raft.model;
 
-/** One directory of one node: what it has said and answered is its own, not the id's. */
+/**
+ * A replica's identity: node ID plus incarnation. Votes and acknowledgements count for this pair,
+ * never for the node ID alone.
+ */
 public record Peer(NodeId id, Incarnation incarnation) {
   @Override
   public String toString() {

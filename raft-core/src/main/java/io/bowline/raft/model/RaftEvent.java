@@ -1,22 +1,24 @@
 package io.bowline.raft.model;
 
-/** Something that has happened to a node, in a sentence for its operator. */
+/** An event on a node, with a description for operators. */
 public record RaftEvent(Kind kind, String text) {
-  /** The subjects of events. */
+  /** The event categories. */
   public enum Kind {
-    /** Role, term or leader changed, or a hand-over began. */
+    /** The role, term or leader changed, or a leadership transfer started. */
     LEADERSHIP,
-    /** Another membership is in force, or this node was removed. */
+    /** The membership changed, or this node was removed. */
     MEMBERSHIP,
-    /** One was taken, or restored. */
+    /** A snapshot was taken or restored. */
     SNAPSHOT,
-    /** Calls were refused; at most one a second for each reason, with their number. */
+    /** Calls were refused. Reported with a count, at most once per second for each reason. */
     REFUSAL,
-    /** It is full, or stalls. */
+    /** The disk is full or stalled. */
     DISK,
-    /** The node serves, or does not for another reason, or has ended. */
+    /**
+     * The node started or stopped serving, its reason for not serving changed, or it terminated.
+     */
     HEALTH,
-    /** The follower was too slow, and has missed events. */
+    /** The event subscriber was too slow and missed events. */
     MISSED
   }
 }

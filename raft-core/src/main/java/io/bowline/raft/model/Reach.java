@@ -1,9 +1,12 @@
 package io.bowline.raft.model;
 
-/** On which voters an index must be applied to end a watch; of the membership at its call. */
+/**
+ * Which voters must apply an index before a watch completes. A watch uses the membership in effect
+ * when it starts.
+ */
 public enum Reach {
-  /** On a majority; on both of a joint configuration. */
+  /** A majority of the voters; in a joint configuration, a majority of each voter set. */
   MAJORITY,
-  /** On each one; learners are not waited for. */
+  /** All voters. Learners are ignored. */
   ALL_VOTERS
 }

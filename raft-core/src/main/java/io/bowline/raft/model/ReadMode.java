@@ -2,31 +2,47 @@ package io.bowline.raft.model;
 
 import java.time.Duration;
 
-/** How fresh the answer to a read must be, and so who can give it; see docs/guide/clients.md. */
+/**
+ * The consistency of a read, which also determines the members that can serve it. See
+ * docs/guide/clients.md.
+ */
 public sealed interface ReadMode {
 
-  /** By read index: a round that began after the read came confirms the leader (thesis §6.4). */
+  /**
+   * A ReadIndex read: the leader confirms its leadership with a heartbeat round started after the
+   * read arrived (thesis §6.4).
+   */
   record Linearizable() implements ReadMode {
     private static final Linearizable IT = new Linearizable();
   }
 
-  /** By the leader's lease, without a round as long as it has one (thesis §6.4.1, protocol 31). */
+  /**
+   * A lease read: the leader skips the heartbeat round while its lease is valid (thesis §6.4.1,
+   * protocol 31).
+   */
   record Lease() implements ReadMode {}
 
-  /** By an index that the leader confirms to whichever member is asked (protocol 33). */
+  /**
+   * A follower read: any member serves it after obtaining a read index from the leader (protocol
+   * 33).
+   */
   record AnyMember() implements ReadMode {}
 
-  /** Of a state that has applied that index of that founding; 0 is any state. */
+  /**
+   * A read of a state that has applied {@code index} in the group with the given bootstrap ID.
+   * Index 0 accepts any state.
+   */
   record AtLeast(FoundingId founding, long index) implements ReadMode {
 
     /**
-     * Checks both.
+     * Validates the arguments.
      *
-     * @throws ConfigException if there is no founding, or no such index
+     * @throws ConfigException if {@code founding} is null or the index is outside 0 to {@link
+     *     Message#MAX_NUMBER}
      */
     public AtLeast {
       if (founding == null
-          || !EntryValidator.isNumber(index)) { // one is made for each query decoded
+          || !EntryValidator.isNumber(index)) { // avoid allocating for each valid query
         Problems problems = new Problems("ReadMode.atLeast");
         problems.given("founding", founding, "take it from the outcome that has the index");
         problems.within("index", index, 0, Message.MAX_NUMBER);
@@ -35,14 +51,17 @@ public sealed interface ReadMode {
     }
   }
 
-  /** Of a state that has all that was acknowledged so many ns before the read (protocol 34). */
+  /**
+   * A bounded-staleness read, which sees every write acknowledged more than {@code ageNanos} before
+   * it (protocol 34).
+   */
   record AtMostOld(long ageNanos) implements ReadMode {
     private static final Duration OLDEST = Duration.ofDays(365);
 
     /**
-     * Checks the age.
+     * Validates the age.
      *
-     * @throws ConfigException if it is not above 0, or over a year
+     * @throws ConfigException if it is not positive or exceeds 365 days
      */
     public AtMostOld {
       if (ageNanos <= 0 || ageNanos > OLDEST.toNanos()) {
@@ -54,14 +73,15 @@ public sealed interface ReadMode {
       Problems problems = new Problems("ReadMode.atMostOld");
       problems.unless(
           age != null && !age.isNegative() && !age.isZero() && age.compareTo(OLDEST) <= 0,
-          "age=%s is not above 0 and within a year: for a read that is not old take anyMember()",
+          "age=%s must be positive and at most 365 days: use anyMember() for an "
+              + "up-to-date read",
           age);
       problems.throwIfAny();
       return age;
     }
   }
 
-  /** Whether only the leader answers it; the other modes are served by every member. */
+  /** Returns whether only the leader can serve this mode. Any member can serve the others. */
   default boolean needsLeader() {
     return this instanceof Linearizable || this instanceof Lease;
   }
@@ -72,32 +92,33 @@ public sealed interface ReadMode {
   }
 
   /**
-   * The same promise without a round trip between the nodes, as long as the rates of their clocks
-   * differ by a tenth at most. The group needs a {@link GroupSettings#leaseBoundNanos() lease
+   * Returns a mode that needs no round trip between nodes and is linearizable if their clock rates
+   * differ by at most 10%. The group must have a {@link GroupSettings#leaseBoundNanos() lease
    * bound}.
    */
   static ReadMode lease() {
     return new Lease();
   }
 
-  /** Linearizable, from the state machine of whichever member is asked, a learner's too. */
+  /** Returns a linearizable mode that any member can serve, including a learner. */
   static ReadMode anyMember() {
     return new AnyMember();
   }
 
   /**
-   * Sees that write, or what that read has seen, and all before it. It needs no leader, and waits
-   * for the index until its deadline; then it ends with {@link Refusal.NotYet}.
+   * Returns a mode that sees a state at least as recent as the given outcome, for read-your-writes
+   * or monotonic reads. It needs no leader. The read is refused with {@link Refusal.NotYet} if the
+   * index is not applied by its deadline.
    */
   static ReadMode atLeast(Outcome.Committed<?> seen) {
     return new AtLeast(seen.founding(), seen.index());
   }
 
   /**
-   * Sees every write that was acknowledged longer ago than that, by the clock of the member that is
-   * asked.
+   * Returns a mode that sees every write acknowledged more than {@code age} ago, by the serving
+   * member's clock.
    *
-   * @throws ConfigException if the age is not above 0, or over a year
+   * @throws ConfigException if the age is not positive or exceeds 365 days
    */
   static ReadMode atMostOld(Duration age) {
     return new AtMostOld(AtMostOld.require(age).toNanos());

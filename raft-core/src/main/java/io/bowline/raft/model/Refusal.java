@@ -1,11 +1,14 @@
 package io.bowline.raft.model;
 
-/** Why something was certainly not done. */
+/** The reason why a request was definitely not executed. */
 public sealed interface Refusal {
-  /** Whether the same call, later or elsewhere, can succeed. */
+  /** Returns whether the same call can succeed later or on another node. */
   boolean retryable();
 
-  /** A bound was reached: which, what it allows, and what it holds now. */
+  /**
+   * The named {@code limit} was reached. {@code allowed} is its value and {@code now} is the
+   * current usage.
+   */
   record Overloaded(String limit, long allowed, long now) implements Refusal {
     @Override
     public boolean retryable() {
@@ -13,7 +16,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** This node does not lead, or leads and is not ready for this yet. */
+  /** This node is not the leader, or is a leader that cannot serve the request yet. */
   record NotLeader() implements Refusal {
     @Override
     public boolean retryable() {
@@ -21,7 +24,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** It was appended, but another leader's entry was committed in its place (§5.4). */
+  /** The entry was appended, but another leader's entry was committed at its index (§5.4). */
   record Overwritten() implements Refusal {
     @Override
     public boolean retryable() {
@@ -29,7 +32,10 @@ public sealed interface Refusal {
     }
   }
 
-  /** No room for another segment (durability D-e); served again when there is. */
+  /**
+   * The disk has no space for another log segment (durability D-e). Writes resume when space is
+   * freed.
+   */
   record DiskFull(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -37,7 +43,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** The deadline passed before it was sent anywhere or read anything. */
+  /** The deadline passed, and the request is known to have had no effect. */
   record TimedOut(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -45,7 +51,9 @@ public sealed interface Refusal {
     }
   }
 
-  /** A read or a watch waited for {@code index}; at its deadline only {@code applied} was. */
+  /**
+   * A read or watch waited for {@code index}, but only {@code applied} was reached by its deadline.
+   */
   record NotYet(long index, long applied) implements Refusal {
     @Override
     public boolean retryable() {
@@ -53,7 +61,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** No leader has confirmed a read to this member for an election timeout: ask another one. */
+  /** This member got no read index from a leader within an election timeout. Try another member. */
   record Unconfirmed(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -61,7 +69,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** The session is not known any more, and this command was never sent before. */
+  /** The session no longer exists, and no earlier attempt of this command can have been applied. */
   record SessionExpired(long session) implements Refusal {
     @Override
     public boolean retryable() {
@@ -69,7 +77,10 @@ public sealed interface Refusal {
     }
   }
 
-  /** The group is not founded here yet: for whom it waits (identity 6). */
+  /**
+   * This node has not completed bootstrap. {@code detail} lists the members that it is waiting for
+   * (identity 6).
+   */
   record NotFounded(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -85,7 +96,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** No such group is served there, now; another node may. */
+  /** The node does not currently serve this group. Another node may. */
   record NotServed(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -94,11 +105,12 @@ public sealed interface Refusal {
   }
 
   /**
-   * The group there is another one of the same name: it was founded anew, and knows nothing of what
-   * the caller was told before. Look at the group first; a new client takes it as it is.
+   * The bootstrap ID differs: the group was recreated under the same name, so the caller's earlier
+   * results do not apply to it. Investigate before opening a new client, which would accept the new
+   * group.
    *
-   * @param asked the founding that the caller has met before
-   * @param here the one that answers
+   * @param asked the bootstrap ID that the caller expected
+   * @param here the bootstrap ID of the responding node
    */
   record OtherFounding(FoundingId asked, FoundingId here) implements Refusal {
     @Override
@@ -107,7 +119,9 @@ public sealed interface Refusal {
     }
   }
 
-  /** The request itself is at fault: a codec threw, a query threw, a command is too large. */
+  /**
+   * The request is invalid, for example because a codec or query threw or the command is too large.
+   */
   record Invalid(String detail) implements Refusal {
     @Override
     public boolean retryable() {

@@ -4,15 +4,15 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * The header before a session's command in its entry (thesis §6.3).
+ * The header that precedes a session command in its log entry (thesis §6.3).
  *
- * @param session the index of the entry that opened it
- * @param key the bits that its opener has drawn; others name no session
- * @param sequence the command's number within its session, from 1
- * @param lowestWanted replies below this number will not be asked for again
+ * @param session the session ID, which is the index of the entry that opened it
+ * @param key the session's secret key; a wrong key is treated as an unknown session
+ * @param sequence the command's sequence number within the session, starting at 1
+ * @param lowestWanted cached replies with lower sequence numbers may be discarded
  */
 public record SessionHeader(long session, SessionKey key, long sequence, long lowestWanted) {
-  /** Its length in the payload. */
+  /** The encoded size in bytes. */
   public static final int BYTES = 24 + SessionKey.BYTES;
 
   /** Writes the header at the target's position, which advances. */
@@ -24,7 +24,7 @@ public record SessionHeader(long session, SessionKey key, long sequence, long lo
     put(target, lowestWanted);
   }
 
-  // Little-endian whatever the order of the buffer is: a slice for each command would be garbage.
+  // Writes little-endian regardless of the buffer's order, without allocating a slice per command.
 
   private static void put(ByteBuffer target, long value) {
     boolean little = target.order() == ByteOrder.LITTLE_ENDIAN;
@@ -39,7 +39,7 @@ public record SessionHeader(long session, SessionKey key, long sequence, long lo
   /** Reads the header at the payload's position, which advances. */
   public static SessionHeader decode(ByteBuffer payload) {
     if (payload.remaining() < BYTES) {
-      throw new IllegalArgumentException("a session's entry ends before its header does");
+      throw new IllegalArgumentException("a session entry is shorter than the session header");
     }
     return new SessionHeader(
         get(payload), new SessionKey(get(payload), get(payload)), get(payload), get(payload));

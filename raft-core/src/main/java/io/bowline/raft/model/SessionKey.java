@@ -5,36 +5,39 @@ import java.nio.ByteOrder;
 import java.util.random.RandomGenerator;
 
 /**
- * 128 random bits that the opener of a session has drawn. With the session's index they name it. An
- * index can be guessed; a client that does not know the bits moves nothing in the session.
+ * A session's secret: 128 random bits chosen by the client that opens it. Session IDs are guessable
+ * log indexes, so the key keeps other clients from using the session.
  */
 public record SessionKey(long high, long low) {
-  /** Its length, in a session's opening and in each {@link SessionHeader}. */
+  /** The encoded size in bytes. */
   public static final int BYTES = 16;
 
-  /** Draws one; from a source that nobody can guess, wherever clients need not trust another. */
+  /** Generates a key. Use a secure generator unless all clients trust each other. */
   public static SessionKey draw(RandomGenerator random) {
     return new SessionKey(random.nextLong(), random.nextLong());
   }
 
-  /** The payload of the entry that opens a session without a name. */
+  /** Returns the payload of the entry that opens an anonymous session with this key. */
   public Payload payload() {
     ByteBuffer out = ByteBuffer.allocate(BYTES);
     encode(out);
     return Payload.of(out.array());
   }
 
-  /** Writes the bits at the target's position, which advances. */
+  /** Writes the key at the buffer's position and advances the position. */
   public void encode(ByteBuffer target) {
     target.slice().order(ByteOrder.LITTLE_ENDIAN).putLong(high).putLong(low);
     target.position(target.position() + BYTES);
   }
 
-  /** Reads what {@link #payload} wrote; throws IllegalArgumentException on anything else. */
+  /**
+   * Decodes the output of {@link #payload}. Throws {@link IllegalArgumentException} if the length
+   * is wrong.
+   */
   public static SessionKey decode(ByteBuffer payload) {
     if (payload.remaining() != BYTES) {
       throw new IllegalArgumentException(
-          "the opening of a session has " + payload.remaining() + " bytes, not " + BYTES);
+          "a session key has " + payload.remaining() + " bytes, expected " + BYTES);
     }
     ByteBuffer in = payload.slice().order(ByteOrder.LITTLE_ENDIAN);
     return new SessionKey(in.getLong(), in.getLong());

@@ -6,14 +6,14 @@ import java.nio.charset.StandardCharsets;
 /**
  * The payload of the entry that opens a session.
  *
- * @param name of its opener, as a certificate or a token has proved it: printable ASCII; empty
- *     where nothing was proved
+ * @param name the client's identity from its certificate or token, in printable ASCII; empty if the
+ *     client is unauthenticated
  */
 public record SessionOpening(SessionKey key, String name) {
-  /** So long is a name at most. */
+  /** The maximum length of a client name. */
   public static final int MAX_NAME_BYTES = 127;
 
-  /** Refuses what is no name. */
+  /** Throws {@link IllegalArgumentException} if the name is invalid. */
   public SessionOpening {
     if (!isName(name)) {
       throw new IllegalArgumentException(
@@ -21,19 +21,22 @@ public record SessionOpening(SessionKey key, String name) {
     }
   }
 
-  /** Whether a session can have that name. */
+  /** Returns whether the text is printable ASCII of at most {@link #MAX_NAME_BYTES} characters. */
   public static boolean isName(String text) {
     return text.length() <= MAX_NAME_BYTES && text.chars().allMatch(c -> c >= ' ' && c <= '~');
   }
 
-  /** The key, and behind it the name. */
+  /** Encodes the key followed by the name. */
   public Payload payload() {
     ByteBuffer out = ByteBuffer.allocate(SessionKey.BYTES + name.length());
     key.encode(out);
     return Payload.of(out.put(name.getBytes(StandardCharsets.US_ASCII)).array());
   }
 
-  /** Reads what {@link #payload} wrote; throws IllegalArgumentException on anything else. */
+  /**
+   * Decodes the output of {@link #payload}. Throws {@link IllegalArgumentException} if it is
+   * malformed.
+   */
   public static SessionOpening decode(ByteBuffer payload) {
     ByteBuffer in = payload.slice();
     int keyBytes = Math.min(in.remaining(), SessionKey.BYTES);

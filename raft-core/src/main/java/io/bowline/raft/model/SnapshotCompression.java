@@ -5,36 +5,38 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * Makes the state machine's part of a snapshot smaller. A snapshot says by its {@link #code} how it
- * was written: a node that has to restore it, perhaps a leader's, needs the same. Called on the
- * thread that writes or restores; what it throws is met like an exception of the state machine's
- * {@code writeTo} or {@code restore}.
+ * Compresses the state machine's data in a snapshot. Each snapshot records the {@link #code} of its
+ * method, and every node that restores it, including followers, needs that method.
+ *
+ * <p>Called on the thread that writes or restores the snapshot. Exceptions are handled like those
+ * from the state machine's {@code writeTo} or {@code restore}.
  */
 public interface SnapshotCompression {
-  /** The state is stored as the machine writes it. */
+  /** Stores the state uncompressed. */
   SnapshotCompression NONE = new NoCompression();
 
-  /** The lowest {@link #code} of an embedder's own. */
+  /** The minimum {@link #code} for an application-defined method. */
   int LEAST_OWN_CODE = 16;
 
   /** The highest {@link #code}. */
   int MOST_CODE = 255;
 
   /**
-   * Zlib's (RFC 1950), which every node can read, whatever it is set to.
+   * Returns zlib compression (RFC 1950), which every node can read regardless of its configuration.
    *
-   * @param level 1, the fastest, to 9, the smallest
-   * @return the same for each call
-   * @throws IllegalArgumentException if there is no such level
+   * @param level from 1 (fastest) to 9 (smallest)
+   * @return a method that equals any other with the same level
+   * @throws IllegalArgumentException if the level is out of range
    */
   static SnapshotCompression deflate(int level) {
     return new DeflateCompression(level);
   }
 
   /**
-   * Whether the library brings it: a lower code of anybody else's would be read by another method.
+   * Returns whether the library provides the method. A custom method must not use a reserved code,
+   * because its snapshots would be read with the wrong method.
    *
-   * @param method in question
+   * @param method the method to check
    * @return whether it may have a code below {@link #LEAST_OWN_CODE}
    */
   static boolean isBuiltIn(SnapshotCompression method) {
@@ -42,27 +44,28 @@ public interface SnapshotCompression {
   }
 
   /**
-   * What snapshots call it: 0 for {@link #NONE}, 1 for {@link #deflate}, 16 to 255 for others'.
+   * Returns the code that identifies this method in snapshots. It must never change.
    *
-   * @return always the same
+   * @return 0 for {@link #NONE}, 1 for {@link #deflate}, or 16 to 255 for a custom method
    */
   int code();
 
   /**
-   * Called once for each snapshot.
+   * Creates a compressing stream. Called once per snapshot.
    *
-   * @param out takes what is stored
-   * @return takes the state; it is closed at its end, and closes {@code out}
-   * @throws IOException gives up that snapshot
+   * @param out receives the compressed bytes
+   * @return the stream that the state is written to. The library closes it, and it must then close
+   *     {@code out}
+   * @throws IOException to abandon this snapshot
    */
   OutputStream compress(OutputStream out) throws IOException;
 
   /**
-   * Called once for each restore.
+   * Creates a decompressing stream. Called once per restore.
    *
-   * @param in gives what was stored
-   * @return gives the state; it is closed when the machine has read what it wants
-   * @throws IOException if that is not what {@link #compress} writes
+   * @param in supplies the compressed bytes
+   * @return the stream that the state is read from. The library closes it, possibly before its end
+   * @throws IOException if the input was not written by {@link #compress}
    */
   InputStream decompress(InputStream in) throws IOException;
 }

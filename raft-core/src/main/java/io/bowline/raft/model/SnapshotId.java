@@ -3,11 +3,11 @@ package io.bowline.raft.model;
 import java.util.random.RandomGenerator;
 
 /**
- * 128 random bits drawn when a snapshot is taken: two nodes' snapshots of the same index have other
- * bytes, and what one began to send no other one can go on with.
+ * A random 128-bit snapshot ID. Two nodes' snapshots at the same index can differ in their bytes,
+ * so a transfer may resume only with the same ID.
  */
 public record SnapshotId(long high, long low) {
-  /** Draws a new one. */
+  /** Generates a random ID. */
   public static SnapshotId draw(RandomGenerator random) {
     return new SnapshotId(random.nextLong(), random.nextLong());
   }

@@ -3,13 +3,13 @@ package io.bowline.raft.model;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 
 /**
- * The part of the log that a snapshot stands for (§7).
+ * A snapshot's metadata, describing the log prefix that it replaces (§7).
  *
- * @param id its own, whatever it holds
- * @param last the last entry whose effect it holds; committed
- * @param replicatedTime of that entry, ns
- * @param founding the founding record, which is the membership at index 0
- * @param membership the newest one up to {@code last}
+ * @param id the snapshot's unique ID, independent of its content
+ * @param last the last included entry, which is committed
+ * @param replicatedTime that entry's replicated time in nanoseconds
+ * @param founding the bootstrap record, which is the membership at index 0
+ * @param membership the latest membership at or before {@code last}
  */
 public record SnapshotMeta(
     SnapshotId id,

@@ -1,22 +1,22 @@
 package io.bowline.raft.model;
 
-/** The end of a request for a snapshot. */
+/** The result of a snapshot request. */
 public sealed interface SnapshotOutcome {
-  /** It is on this node's disk, whole, and holds what the entries up to {@code index} have done. */
+  /** A complete snapshot of the state at {@code index} is on this node's disk. */
   record Taken(long index, long bytes) implements SnapshotOutcome {}
 
-  /** There is none, and nothing of it is left; {@code detail} says more than the reason. */
+  /** No snapshot was taken, and no partial snapshot remains. {@code detail} explains the reason. */
   record NotTaken(Reason reason, String detail) implements SnapshotOutcome {}
 
-  /** Why none was taken. */
+  /** Why no snapshot was taken. */
   enum Reason {
-    /** The state machine or the storage cannot give one. */
+    /** The state machine or the storage does not support snapshots. */
     NOT_SUPPORTED,
-    /** Another one is being taken: there is one at a time. */
+    /** Another snapshot is being taken. Only one runs at a time. */
     IN_PROGRESS,
     /** Nothing is applied yet. */
     NOTHING_APPLIED,
-    /** The disk has not the room, and the log needs what is left. */
+    /** The disk has too little free space beyond what the log needs. */
     DISK_FULL,
     /** The state machine threw, or the disk failed. */
     FAILED,

@@ -3,24 +3,24 @@ package io.bowline.raft.model;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something long that a node does with a snapshot, and how far it is.
+ * The progress of a running snapshot operation.
  *
- * @param peer to or from whom it goes; null if it stays here
- * @param index of the last entry that the snapshot holds
- * @param doneBytes written, read, sent or received so far
- * @param totalBytes of all of it; 0 where nobody can say
+ * @param peer the other node of a transfer, or null for a local operation
+ * @param index the last log index that the snapshot includes
+ * @param doneBytes bytes written, read, sent or received so far
+ * @param totalBytes the total size, or 0 if unknown
  */
 public record SnapshotWork(
     Kind kind, @Nullable NodeId peer, long index, long doneBytes, long totalBytes) {
-  /** The kinds of work. */
+  /** The snapshot operations. */
   public enum Kind {
-    /** The state is written down. */
+    /** Writing the state machine's state to a snapshot. */
     TAKING,
-    /** The state machine gets back what was written. */
+    /** Loading a snapshot into the state machine. */
     RESTORING,
-    /** To a member that needs it. */
+    /** Sending a snapshot to another member. */
     SENDING,
-    /** From the leader. */
+    /** Receiving a snapshot from the leader. */
     RECEIVING
   }
 }

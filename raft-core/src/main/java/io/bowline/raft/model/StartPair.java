@@ -1,9 +1,10 @@
 package io.bowline.raft.model;
 
 /**
- * One start of a directory (identity 11).
+ * A boot ID, which identifies one start of a replica. Peers use it to detect a data directory
+ * restored from a copy (identity 11).
  *
- * @param counter from 1, one more than of the start before
- * @param nonce random, so that two starts of one number are told apart
+ * @param counter starts at 1 and increases with each start
+ * @param nonce a random value that distinguishes starts with the same counter
  */
 public record StartPair(long counter, long nonce) {}

@@ -3,8 +3,8 @@ package io.bowline.raft.model;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small record that a state machine with a state of its own keeps for the library, beside that
- * state. What is in it is the library's affair: it is stored and given back as it is.
+ * A small key-value record that a durable state machine stores for the library alongside its own
+ * state. The content is opaque and must be returned unchanged.
  */
 public final class StateRecord {
   private final byte[] key;
@@ -15,29 +15,32 @@ public final class StateRecord {
     this.value = value;
   }
 
-  /** To be stored under that key, in place of an older one. Neither array may change any more. */
+  /**
+   * Creates a record that inserts or replaces the key's value. Neither array may be modified
+   * afterwards.
+   */
   public static StateRecord put(byte[] key, byte[] value) {
     return new StateRecord(key, value);
   }
 
-  /** Removes the record of that key, if there is one. */
+  /** Creates a record that deletes the key, if present. */
   public static StateRecord delete(byte[] key) {
     return new StateRecord(key, null);
   }
 
   /**
-   * Names it; equal bytes are the same key.
+   * Returns the key. Keys are compared by content.
    *
-   * @return 1 to 32 bytes, which must not be changed
+   * @return 1 to 32 bytes, which must not be modified
    */
   public byte[] key() {
     return key;
   }
 
   /**
-   * The bytes to be stored.
+   * Returns the value to store.
    *
-   * @return which must not be changed; null if the record goes
+   * @return the bytes, which must not be modified, or null to delete the key
    */
   public byte @Nullable [] value() {
     return value;

@@ -5,10 +5,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The terms of a log's entries, as runs. With log matching this is all that has to be known of a
- * log to compare it with another one: (index, term) names one entry and all before it (§5.3). The
- * log may begin behind any entry, for a snapshot stands for what is no longer there. A batch of one
- * term costs the same whatever its length. One thread at a time.
+ * The run-length encoded terms of a log's entries.
+ *
+ * <p>Terms suffice to compare logs, because an index and term identify an entry and all its
+ * predecessors (Log Matching, §5.3). After compaction the log may start at any index. Appending a
+ * batch from one term takes constant time. Not thread-safe.
  */
 public final class TermRuns {
   private EntryId before;
@@ -21,21 +22,21 @@ public final class TermRuns {
   private long lastIndex;
 
   /**
-   * No entries yet.
+   * Creates an instance for an empty log.
    *
-   * @param before the entry before the first one; {@link EntryId#ZERO} without a snapshot
+   * @param before the entry preceding the first one; {@link EntryId#ZERO} without a snapshot
    */
   public TermRuns(EntryId before) {
     this.before = before;
     this.lastIndex = before.index();
   }
 
-  /** The entry before the first one. Its term is known, its content is not here. */
+  /** Returns the ID of the entry preceding the log's first entry. */
   public EntryId before() {
     return before;
   }
 
-  /** Entries up to that one are no longer here: a snapshot stands for them. */
+  /** Discards the entries up to and including {@code index}, which a snapshot covers. */
   public void forgetTo(long index) {
     if (index <= before.index()) {
       return;
@@ -58,7 +59,7 @@ public final class TermRuns {
     return lastIndex;
   }
 
-  /** The term of that entry. */
+  /** Returns the term at {@link #lastIndex()}. */
   public long lastTerm() {
     return count == 0 ? before.term() : terms[count - 1];
   }
@@ -68,7 +69,7 @@ public final class TermRuns {
     return new EntryId(lastIndex, lastTerm());
   }
 
-  /** The term of an entry; 0 where none is known (§5.3: index 0). */
+  /** Returns the term of an entry, or 0 if it is unknown or the index is 0 (§5.3). */
   public long termAt(long index) {
     if (index > lastIndex || index <= before.index()) {
       return index == before.index() ? before.term() : 0;
@@ -76,13 +77,16 @@ public final class TermRuns {
     return terms[runAt(index)];
   }
 
-  /** Whether that entry is here; then all before it are the same, too (Log Matching, §5.3). */
+  /**
+   * Returns whether the log contains the entry, and hence its predecessors (Log Matching, §5.3).
+   * Entries below {@link #before()} are committed and count as matching.
+   */
   public boolean holds(EntryId id) {
     return id.index() <= lastIndex
         && (id.index() < before.index() || termAt(id.index()) == id.term());
   }
 
-  /** Adds the entries of that term behind the last one, up to the index {@code to}. */
+  /** Appends entries of the given term, up to and including index {@code to}. */
   public void append(long term, long to) {
     if (count == 0 || terms[count - 1] != term) {
       if (count == terms.length) {
@@ -103,7 +107,10 @@ public final class TermRuns {
     }
   }
 
-  /** The first of these entries that is not here with the same term; last + 1 if all are. */
+  /**
+   * Returns the first received index that is missing or conflicts with this log, or the last
+   * received index plus 1 if all match.
+   */
   public long firstNew(List<TermRun> received) {
     long next = received.get(0).first();
     for (int i = 0; i < received.size(); i++) {
@@ -119,8 +126,8 @@ public final class TermRuns {
   }
 
   /**
-   * The runs at and below {@code index}, newest first; the entry before the first one is the end of
-   * the last of them.
+   * Returns up to {@code atMost} runs at or below {@code index}, newest first. They extend down to
+   * and include {@link #before()}.
    */
   public List<TermRun> below(long index, int atMost) {
     List<TermRun> found = new ArrayList<>();

@@ -1,11 +1,10 @@
 package io.bowline.raft.model;
 
 /**
- * The span under which a command is traced, with the ids of W3C Trace Context. Only a command that
- * is sampled has one.
+ * The W3C Trace Context IDs of a command's parent span. Only sampled commands have one.
  *
- * @param traceHigh the first 64 bits of the trace's id
- * @param traceLow the others
- * @param span the span's id
+ * @param traceHigh the high 64 bits of the trace ID
+ * @param traceLow the low 64 bits of the trace ID
+ * @param span the span ID
  */
 public record TraceContext(long traceHigh, long traceLow, long span) {}

@@ -4,37 +4,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Traces single commands from their caller through the leader. Give the same kind to the client and
- * to all hosts. Called from any thread; must not block. What it throws costs that trace, never the
- * command.
+ * Traces individual commands from the caller through the leader. Configure the same implementation
+ * on the client and all hosts. It must be thread-safe and must not block. An exception loses the
+ * trace but does not affect the command.
  */
 public interface Tracer {
   /**
-   * A command is submitted; on its caller's thread, where the caller's own span is known.
+   * Called on the submitting thread, where the caller's current span is available.
    *
-   * @return null if this one is not traced: then it costs nothing more
+   * @return the command's span, or null to skip tracing this command at no further cost
    */
   @Nullable Span submitted(GroupId group);
 
-  /** A node has given a traced command its outcome. */
+  /** Called when a node has determined the outcome of a traced command. */
   void proposed(TraceContext parent, Steps steps);
 
-  /** A command as its caller sees it. */
+  /** The caller's span for one command. */
   interface Span {
-    /** What goes with the command to the leader. */
+    /** Returns the context that is sent to the leader with the command. */
     TraceContext context();
 
-    /** Once. */
+    /** Called once with the command's outcome. */
     void ended(Outcome<?> outcome);
   }
 
   /**
-   * The way of one attempt through one node.
+   * The timings of one attempt on one node.
    *
-   * @param index of its entry; 0 if it got none
-   * @param nanos from its arrival to its outcome, which is now
-   * @param steps those that were completed
-   * @param failure why it was refused or is unknown; null if it was committed
+   * @param index the entry's log index, or 0 if it was not appended
+   * @param nanos the time from arrival until the outcome, which has just been determined
+   * @param steps the completed steps
+   * @param failure why the command was refused or its outcome is unknown; null if it committed
    */
   record Steps(
       GroupId group,
@@ -50,10 +50,10 @@ public interface Tracer {
   }
 
   /**
-   * One step; its times count from the command's arrival.
+   * One processing step, with times relative to the command's arrival.
    *
-   * @param name {@code fsync} (the leader's own), {@code replicate} (until a quorum has it durable;
-   *     beside the fsync) or {@code apply} (of its whole batch)
+   * @param name {@code fsync} (on the leader), {@code replicate} (until durable on a quorum;
+   *     concurrent with the fsync) or {@code apply} (of the command's entire batch)
    */
   record Step(String name, long fromNanos, long toNanos) {}
 }

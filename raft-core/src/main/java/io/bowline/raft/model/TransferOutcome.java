@@ -2,42 +2,47 @@ package io.bowline.raft.model;
 
 import org.jspecify.annotations.Nullable;
 
-/** The end of a transfer of the leadership (thesis §3.10). */
+/** The result of a leadership transfer (thesis §3.10). */
 public sealed interface TransferOutcome {
 
-  /** That member was heard to lead that term. */
+  /** The transfer succeeded: {@code leader} was observed as the leader of {@code term}. */
   record Done(NodeId leader, long term) implements TransferOutcome {}
 
   /**
-   * Nobody will become the leader by this call.
+   * The transfer was refused and will not make any node the leader.
    *
-   * @param leader who leads, if this node knows
+   * @param leader the current leader, if known
    */
   record Refused(Reason reason, String message, @Nullable NodeId leader)
       implements TransferOutcome {}
 
-  /** The successor was told to campaign and was not heard to lead in time: it may, or may yet. */
+  /**
+   * The target was told to start an election but was not observed as leader in time. It may have
+   * won or may still win.
+   */
   record Unknown(String reason) implements TransferOutcome {}
 
-  /** Why a transfer is refused; the message names the member and the way out. */
+  /** Why a transfer was refused. The message gives the affected member and the remedy. */
   enum Reason {
-    /** This node does not lead, or has stepped down before it told a successor. */
+    /**
+     * This node is not the leader, or stepped down before it told the target to start an election.
+     */
     NOT_LEADER,
-    /** The member that is named leads already. */
+    /** The target is already the leader. */
     SELF,
     /** No member has that id. */
     UNKNOWN_MEMBER,
-    /** It is a learner, or is about to stop voting; or there is no other voter. */
+    /** The target is a learner or is about to stop voting, or there is no other voter. */
     NOT_A_VOTER,
-    /** It, or a majority that could elect it, has not answered lately. */
+    /** The target, or the majority needed to elect it, has not responded recently. */
     NOT_REACHED,
-    /** It did not have the whole log within an election timeout, or its disk is full. */
+    /** The target did not catch up within an election timeout, or its disk is full. */
     NOT_CAUGHT_UP,
-    /** Another hand-over is under way. */
+    /** Another leadership transfer is in progress. */
     RUNNING,
     /** Another node was elected meanwhile. */
     OVERTAKEN,
-    /** The group is not founded here, or the node is closed. */
+    /** The node has not completed bootstrap, or is closed. */
     NOT_SERVED
   }
 }

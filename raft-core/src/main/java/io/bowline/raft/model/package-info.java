@@ -1,7 +1,7 @@
 /**
- * The nouns that all other packages share: ids, entries and their frames, messages, membership,
- * outcomes. Depends on nothing. Immutable values, safe from any thread. Begin with {@code Message}
- * and {@code EntryBatch}.
+ * The value types shared by all packages: IDs, log entries and their encoding, messages, membership
+ * and outcomes. They are immutable unless documented otherwise, and depend on no other package.
+ * Start with {@code Message} and {@code EntryBatch}.
  */
 @NullMarked
 package io.bowline.raft.model;

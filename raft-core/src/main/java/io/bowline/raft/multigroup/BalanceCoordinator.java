@@ -9,9 +9,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host's knowledge of the others' leaderships and of the moves that were made, and from it the
- * next move if it is this host's to decide (protocol 38). Facts and the time go in. One thread at a
- * time.
+ * One host's view of leader placement, built from reports and announced transfers. The live host
+ * with the lowest ID is the coordinator and chooses the next transfer (protocol 38).
+ *
+ * <p>Performs no I/O and reads no clock. Guarded by the lock of {@link LeaderBalanceAgent}.
  */
 final class BalanceCoordinator {
   static final long PERIOD_NANOS = 2_000_000_000L;
@@ -30,7 +31,8 @@ final class BalanceCoordinator {
   private long runsUntil;
 
   /**
-   * It decides from then on: by then it has heard everybody, and of a move that another has begun.
+   * When this host may start coordinating. The delay lets it collect all reports and learn of a
+   * transfer started by the previous coordinator.
    */
   private long decidesFrom;
 
@@ -42,14 +44,15 @@ final class BalanceCoordinator {
     this.decidesFrom = nowNanos + LIVES_NANOS;
   }
 
-  /** Once a period; the host that decides. */
+  /** Expires old reports and returns the current coordinator. Called once per period. */
   NodeId tick(long now) {
     heardAt.put(self, now);
     heardAt.values().removeIf(at -> now - at > LIVES_NANOS);
     reportedAt.values().removeIf(at -> now - at > LIVES_NANOS);
     groups.values().removeIf(known -> now - known.atNanos() > LIVES_NANOS);
     movedAt.values().removeIf(at -> now - at > STAYS_NANOS);
-    isSteady = groups.size() == groupsBefore; // else groups are being opened or elect
+    // a changing count means that groups are opening or electing
+    isSteady = groups.size() == groupsBefore;
     groupsBefore = groups.size();
     if (!decides(self)) {
       decidesFrom = now + LIVES_NANOS;
@@ -57,7 +60,9 @@ final class BalanceCoordinator {
     return heardAt.firstKey();
   }
 
-  /** Whether no lower one is known to live. */
+  /**
+   * Whether the host is the coordinator, meaning that no host with a lower ID is known to be alive.
+   */
   boolean decides(NodeId host) {
     return heardAt.headMap(host).isEmpty();
   }
@@ -72,7 +77,7 @@ final class BalanceCoordinator {
     }
   }
 
-  /** A report may be older than a move. */
+  /** Keeps the report with the higher term, because a delayed report may predate a transfer. */
   private void know(LeaderReport led, long now) {
     groups.merge(
         led.group(),
@@ -86,7 +91,7 @@ final class BalanceCoordinator {
     movedAt.put(move.group(), now);
   }
 
-  /** Whether it was the one that ran. */
+  /** Records a finished transfer and returns whether it was the one in progress. */
   boolean ended(HostMessage.Moved moved, long now) {
     HostMessage.Move move = moved.move();
     Known known = groups.get(move.group());
@@ -101,7 +106,7 @@ final class BalanceCoordinator {
     return ran;
   }
 
-  /** It has begun when it is returned. */
+  /** Chooses the next transfer, if any, and records it as started. */
   Optional<HostMessage.Move> next(long now) {
     if (!decides(self)
         || now - decidesFrom < 0

@@ -20,9 +20,16 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Stands in for the heartbeats of all groups that rest (protocol 37): one question to each host,
- * with one number for all rests that the two share. Each rest has a mark, made of group, leader,
- * term and round; so to hear a host is not to hear its leadership of a group. Safe from any thread.
+ * Replaces the heartbeats of all quiesced groups with one liveness probe per peer host (protocol
+ * 37).
+ *
+ * <p>Each quiesced leader-follower pair has a fingerprint computed from the group, both
+ * incarnations, the term and the round. A probe carries the sum of the fingerprints that the two
+ * hosts share. If the sums differ, the reply lists the peer's fingerprints, and groups missing from
+ * the list wake up. A live host is therefore never mistaken for a live leader of a particular
+ * group. Groups also wake if probes go unanswered.
+ *
+ * <p>Thread-safe.
  */
 public final class CoalescedHeartbeats implements QuiescentGroups {
   private static final int MOST_MARKS = Transport.MAX_WORD_BYTES / Long.BYTES - 4;
@@ -31,23 +38,23 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
   private final HostMessageSender line;
   private final long life;
 
-  /** Only those with which something rests. */
+  /** The hosts that share at least one quiesced group with this host. */
   private final Map<NodeId, Pair> pairs = new TreeMap<>();
 
-  /** Of one start of a host. */
+  /** Creates the instance for a host that has just started. */
   public CoalescedHeartbeats(NodeEnvironment environment, HostMessageSender line) {
     this.environment = environment;
     this.line = line;
     this.life = environment.random("roll calls").nextLong();
   }
 
-  /** The rests that this host shares with one other. */
+  /** The quiesced groups shared with one other host. */
   private static final class Pair {
     final NodeId other;
     final Map<Long, Seat> seats = new LinkedHashMap<>();
     long number;
 
-    /** When the newest question was sent that it has answered. */
+    /** The send time of the latest probe that the host has answered. */
     long heardNanos;
 
     long intervalNanos = Long.MAX_VALUE;
@@ -60,13 +67,15 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     }
   }
 
-  /** One rest with one member. */
+  /** One quiesced group's registration for one remote member. */
   private static final class Seat {
     final Pair pair;
     final long mark;
     final Runnable stir;
 
-    /** From its beginning; from when it is missed, for good. */
+    /**
+     * Initially the registration time. Frozen at the last contact once the registration expires.
+     */
     long heardNanos;
 
     boolean isMissed;
@@ -186,7 +195,7 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     return stirs;
   }
 
-  /** Another host asks. */
+  /** Replies to another host's probe. */
   public void asked(NodeId from, HostMessage.Roll roll) {
     boolean isSame;
     List<Long> marks;
@@ -201,7 +210,10 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     line.tell(from, new HostMessage.RollAnswer(roll.life(), roll.sentNanos(), isSame, marks));
   }
 
-  /** It has answered; a rest that has only just begun may not have reached it yet. */
+  /**
+   * Handles a probe reply and wakes the groups that the peer no longer lists. Skips groups that
+   * quiesced so recently that the peer may not know yet.
+   */
   public void answered(NodeId from, HostMessage.RollAnswer answer) {
     Set<Long> theirs = new LinkedHashSet<>(answer.marks());
     long sent = answer.sentNanos();

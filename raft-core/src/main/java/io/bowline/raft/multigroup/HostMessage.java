@@ -8,27 +8,39 @@ import io.bowline.raft.model.NodeId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One word from a host to another. It may be lost, late or doubled. */
+/**
+ * A control message between hosts, outside the Raft protocol. It may be lost, delayed or
+ * duplicated.
+ */
 public sealed interface HostMessage {
   /**
-   * "Do the same groups rest between us?" (protocol 37).
+   * A coalesced heartbeat, which checks that both hosts agree on their quiesced groups (protocol
+   * 37).
    *
-   * @param life drawn at the asker's start; the answer repeats it, and the time
-   * @param number of the asker's set
+   * @param life a random ID of the sending process; the reply echoes it and the send time
+   * @param number the sum of the sender's fingerprints
    */
   record Roll(long life, long sentNanos, long number) implements HostMessage {}
 
-  /** {@code marks} are those of the answerer's set, and empty if that has the same number. */
+  /**
+   * The reply to {@link Roll}. It lists the replying host's fingerprints only if the sums differ.
+   */
   record RollAnswer(long life, long sentNanos, boolean isSame, List<Long> marks)
       implements HostMessage {}
 
-  /** This host lives; to the one that decides also what it leads (protocol 38). */
+  /**
+   * Announces that the sender is alive. The copy for the balancing coordinator also lists the
+   * groups that it leads (protocol 38).
+   */
   record Leads(boolean isToDecider, List<LeaderReport> groups) implements HostMessage {}
 
-  /** To all: the leader of that term shall hand over. */
+  /** A broadcast that instructs the group's leader in {@code term} to transfer leadership. */
   record Move(GroupId group, long term, NodeId from, NodeId to) implements HostMessage {}
 
-  /** To all: that move is over. {@code nextTerm} is that of the successor; 0 if none was heard. */
+  /**
+   * A broadcast that a transfer has finished. {@code nextTerm} is the new leader's term, or 0 if
+   * none was observed.
+   */
   record Moved(Move move, long nextTerm) implements HostMessage {}
 
   /** A request to create or destroy the receiver's replica of a group. */
@@ -40,10 +52,13 @@ public sealed interface HostMessage {
     GroupId group();
   }
 
-  /** Make a member of that group: a founder by that list, or without one a node that joins. */
+  /**
+   * Creates a replica that bootstraps with {@code initial}, or joins an existing group if that is
+   * null.
+   */
   record Make(long errand, GroupId group, @Nullable Membership initial) implements Request {}
 
-  /** Destroy the member of that group, unless it is of another founding. */
+  /** Destroys the receiver's replica of the group, unless it has a different bootstrap ID. */
   record Destroy(long errand, GroupId group, FoundingId founding) implements Request {}
 
   /**
@@ -68,6 +83,6 @@ public sealed interface HostMessage {
   /** Proves that a message is recent. Only the host that issued it interprets its components. */
   record Nonce(long bootId, long issuedNanos) {}
 
-  /** The end of an errand; {@code problem} is empty if it is done. */
+  /** The result of a {@link Request}. {@code problem} is empty on success. */
   record Answer(long errand, String problem) implements HostMessage {}
 }

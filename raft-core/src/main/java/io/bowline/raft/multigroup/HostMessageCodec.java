@@ -18,12 +18,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a {@link HostMessage} (docs/design/architecture.md): its kind, then its components.
+ * Encodes a {@link HostMessage} as a kind byte followed by its fields. See
+ * docs/design/wire-protocol.md.
  */
 public final class HostMessageCodec {
   private HostMessageCodec() {}
 
-  /** Its bytes. */
+  /** Encodes a message. */
   public static Payload encode(HostMessage word) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try {
@@ -83,7 +84,7 @@ public final class HostMessageCodec {
           out, 10, challenge.errand(), challenge.nonce().bootId(), challenge.nonce().issuedNanos());
       writeIncarnation(out, challenge.incarnation());
     } else {
-      throw new AssertionError("no form for " + word);
+      throw new AssertionError("no encoding for " + word);
     }
   }
 
@@ -121,7 +122,10 @@ public final class HostMessageCodec {
     }
   }
 
-  /** Null if it cannot be read, or is of a kind that only a later version knows. */
+  /**
+   * Decodes a message. Returns null if it is malformed or of an unknown kind, such as one from a
+   * newer version.
+   */
   public static @Nullable HostMessage decode(Payload word) {
     byte[] bytes = new byte[word.length()];
     word.view().get(bytes);

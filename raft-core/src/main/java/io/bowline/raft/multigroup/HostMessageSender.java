@@ -2,9 +2,12 @@ package io.bowline.raft.multigroup;
 
 import io.bowline.raft.model.NodeId;
 
-/** Takes a host's words to another host, or to itself; or drops them. Any thread, never blocks. */
+/**
+ * Sends host messages to another host or to this one, without a delivery guarantee. Thread-safe and
+ * non-blocking.
+ */
 @FunctionalInterface
 public interface HostMessageSender {
-  /** Never calls back on this thread. */
+  /** Sends a message. Never delivers it on the calling thread. */
   void tell(NodeId to, HostMessage word);
 }

@@ -11,25 +11,30 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * A host's part in spreading the leaders (protocol 38): every two seconds it says that it lives and
- * what it leads, hands over when it is told to, and tells others to if it decides. Safe from any
- * thread.
+ * Runs leader balancing on one host (protocol 38). Every two seconds it announces that the host is
+ * alive and reports the groups that it leads. It transfers leadership when instructed, and issues
+ * those instructions while this host is the coordinator. Thread-safe.
  */
 public final class LeaderBalanceAgent {
   private static final GuardedLogger LOG = GuardedLogger.of(LeaderBalanceAgent.class);
 
-  /** Between two moves. */
+  /** The delay between consecutive transfers. */
   private static final long PAUSE_NANOS = 100_000_000L;
 
   /** The groups of this host. */
   public interface Groups {
-    /** The other members of all of them. */
+    /** Returns the other hosts that share a group with this one. */
     Set<NodeId> hosts();
 
-    /** Tells those that this host leads; soon, on any thread. */
+    /**
+     * Asynchronously reports the groups that this host leads. The receiver may run on any thread.
+     */
     void report(Consumer<List<LeaderReport>> receiver);
 
-    /** If this host still leads that term; the receiver hears the successor's term, or 0. */
+    /**
+     * Transfers leadership if this host is still the leader in the given term. The receiver gets
+     * the new leader's term, or 0 if none was observed.
+     */
     void handOver(HostMessage.Move move, LongConsumer receiver);
   }
 
@@ -43,7 +48,7 @@ public final class LeaderBalanceAgent {
   private Runnable cancelMove = () -> {};
   private boolean stopped;
 
-  /** It begins at once. */
+  /** Creates the agent and schedules its first report. */
   public LeaderBalanceAgent(
       NodeId self, NodeEnvironment environment, HostMessageSender line, Groups groups) {
     this.self = self;
@@ -77,7 +82,8 @@ public final class LeaderBalanceAgent {
         line.tell(host, new HostMessage.Leads(false, List.of()));
       }
     }
-    for (int from = 0; from <= led.size(); from += 1_000) { // so many fit into a word
+    // stay within the host message size limit
+    for (int from = 0; from <= led.size(); from += 1_000) {
       line.tell(
           decides,
           new HostMessage.Leads(true, led.subList(from, Math.min(led.size(), from + 1_000))));
@@ -101,16 +107,16 @@ public final class LeaderBalanceAgent {
     all.forEach(host -> line.tell(host, word));
   }
 
-  /** A word of a host with which this one shares a group, or its own; others are not heard. */
+  /** Handles a balancing message. Ignores other hosts that share no group with this one. */
   public void told(NodeId from, HostMessage word) {
     if (note(from, word) && word instanceof HostMessage.Move move) {
       LOG.about(self, move.group())
-          .info("the balancer moves the leadership", "to", move.to(), "decidedBy", from);
+          .info("transferring leadership to balance leaders", "to", move.to(), "decidedBy", from);
       groups.handOver(move, term -> tellAll(new HostMessage.Moved(move, term)));
     }
   }
 
-  /** Whether this host has to hand over. */
+  /** Updates the balancing state and returns whether this host must transfer leadership. */
   private synchronized boolean note(NodeId from, HostMessage word) {
     long now = environment.nanoTime();
     if (stopped || !hosts.contains(from)) {
@@ -129,7 +135,7 @@ public final class LeaderBalanceAgent {
     return false;
   }
 
-  /** The host closes. */
+  /** Stops balancing when the host closes. */
   public synchronized void stop() {
     stopped = true;
     cancelTick.run();

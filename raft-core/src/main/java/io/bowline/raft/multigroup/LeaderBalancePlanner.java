@@ -16,18 +16,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which leadership moves next (protocol 38); a pure function. Counts come first: no host
- * shall lead two groups more than one that could take over. Then loads, by moves that leave the
- * counts so.
+ * A pure function that chooses the next leadership transfer (protocol 38). It first evens out
+ * leader counts, until no host leads two more groups than an eligible successor. It then evens out
+ * load while keeping the counts balanced.
  *
- * <p>It ends: a move by count lowers the sum of the squared counts. One by load leaves that sum, at
- * once or with the move by count that it calls for, and lowers the sum of the squared loads.
+ * <p>Balancing terminates. A transfer for count lowers the sum of squared counts. A transfer for
+ * load, together with any compensating transfer, preserves that sum and lowers the sum of squared
+ * loads.
  */
 public final class LeaderBalancePlanner {
-  /** Entries a second that are worth no hand-over. */
+  /** The smallest load difference, in entries per second, that justifies a transfer. */
   private static final int LEAST_LOAD = 100;
 
-  /** The groups that one host leads, in sum. */
+  /** The number and total load of the groups that one host leads. */
   private static final class Share {
     int count;
     long load;
@@ -35,9 +36,9 @@ public final class LeaderBalancePlanner {
 
   private record Way(NodeId from, NodeId to) {}
 
-  /** A move that could be made. */
+  /** A possible transfer, with the differences between its source and target hosts. */
   private record Option(LeaderReport led, NodeId to, int countGap, long loadGap) {
-    /** Half of what it takes off the sum of the squared loads. */
+    /** Half of the reduction in the sum of squared loads. */
     double gain() {
       return (double) led.load() * (loadGap - led.load());
     }
@@ -46,10 +47,10 @@ public final class LeaderBalancePlanner {
   private LeaderBalancePlanner() {}
 
   /**
-   * The next move; empty if all is as even as it gets.
+   * Returns the next transfer, or empty if none improves the balance.
    *
-   * @param hosts that live, and have reported all that they lead
-   * @param mayMove false of a group that has moved lately
+   * @param hosts the live hosts that have reported their groups
+   * @param mayMove false for a group that was transferred recently
    */
   public static Optional<HostMessage.Move> next(
       Set<NodeId> hosts, Collection<LeaderReport> groups, Predicate<GroupId> mayMove) {
@@ -92,7 +93,10 @@ public final class LeaderBalancePlanner {
         .max(Comparator.comparingInt(Option::countGap).thenComparingDouble(Option::gain));
   }
 
-  /** Only for a gap of a quarter of the higher load, and if it closes a tenth of that at least. */
+  /**
+   * Chooses a transfer for load. The gap must be at least a quarter of the higher load, and the
+   * transfer must close at least a tenth of it.
+   */
   private static Optional<Option> byLoad(List<Option> options, Map<NodeId, Share> shares) {
     Map<Way, Integer> lightest = new LinkedHashMap<>();
     options.forEach(
@@ -110,7 +114,10 @@ public final class LeaderBalancePlanner {
         .max(Comparator.comparingDouble(Option::gain));
   }
 
-  /** Between equal counts a group has to come back: at worst the lightest that can. */
+  /**
+   * Whether the transfer narrows the load gap enough. With equal counts another group must move
+   * back; this assumes the lightest eligible one.
+   */
   private static boolean evens(Option option, @Nullable Integer comesBack) {
     long moved;
     if (option.countGap() == 1) {

@@ -5,11 +5,11 @@ import io.bowline.raft.model.NodeId;
 import java.util.List;
 
 /**
- * One group, as its leader reports it.
+ * A leader's report on its group, for balancing.
  *
- * @param load entries that were committed in a second
- * @param successors the voters that could take over now and would keep it: they answer, have caught
- *     up, are well, and have no lower priority; none while the membership changes
+ * @param load committed entries per second
+ * @param successors the voters that could take and keep leadership now: responsive, caught up,
+ *     healthy and of at least equal priority. Empty during a membership change
  */
 public record LeaderReport(
     GroupId group, NodeId leader, long term, int load, List<NodeId> successors) {

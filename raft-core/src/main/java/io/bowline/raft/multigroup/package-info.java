@@ -1,6 +1,6 @@
 /**
- * The work between hosts that concerns no single group: roll calls, the balancer, errands
- * (docs/design/architecture.md).
+ * Coordination between hosts that run many groups: coalesced heartbeats, leader balancing, and
+ * remote creation and destruction of replicas (docs/design/architecture.md).
  */
 @NullMarked
 package io.bowline.raft.multigroup;

@@ -6,11 +6,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stretch in which one thread does a little for each of many groups: the messages of one read, or
- * the writes of one force. The threads that it has work for are woken once, at its end. Woken at
- * once, each would take the processor, do one group's piece and sleep again.
+ * Defers thread wake-ups while one thread processes a batch that spans many groups, such as the
+ * messages of one network read or the writes of one fsync. Each worker is woken once, at the end.
+ * Otherwise it would be scheduled, handle one group and sleep again, for every group.
  *
- * <p>Nothing may block in a burst. Bursts may nest; the outermost one counts.
+ * <p>Code in a batch must not block. Batches may nest; wake-ups run when the outermost ends. All
+ * state is thread-local.
  */
 public final class DeferredWakeups {
   private static final ThreadLocal<@Nullable DeferredWakeups> OWN = new ThreadLocal<>();
@@ -20,7 +21,7 @@ public final class DeferredWakeups {
 
   private DeferredWakeups() {}
 
-  /** Does that work as a burst, on this thread. */
+  /** Runs the work on this thread, deferring wake-ups until it finishes. */
   public static void run(Runnable work) {
     DeferredWakeups own = OWN.get();
     if (own == null) {
@@ -38,8 +39,8 @@ public final class DeferredWakeups {
   }
 
   /**
-   * Whether this thread is in a burst. If so, {@code wake} runs at its end: once, however often it
-   * is given, and in the order in which they were first given.
+   * Defers {@code wake} and returns true if this thread is in a batch; otherwise returns false.
+   * Each distinct wake-up runs once, in order of first registration.
    */
   public static boolean putsOff(Runnable wake) {
     DeferredWakeups own = OWN.get();
@@ -50,7 +51,7 @@ public final class DeferredWakeups {
     return true;
   }
 
-  /** One that throws keeps no other one asleep. */
+  /** Runs all deferred wake-ups, even if one throws. */
   private void wakeAll() {
     while (!putOff.isEmpty()) {
       Iterator<Runnable> all = putOff.iterator();

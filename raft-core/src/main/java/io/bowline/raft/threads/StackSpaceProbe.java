@@ -1,20 +1,23 @@
 package io.bowline.raft.threads;
 
 /**
- * Whether a caller's thread has the stack that our work on it needs. A callback that asks again
- * whenever it is refused calls itself until the stack is full: the overflow has to be thrown before
- * our work begins, for in its midst it would leave half of it done, and others waiting for ever.
+ * Checks that a caller's thread has enough stack for the library's work. A callback that resubmits
+ * whenever it is refused recurses until the stack overflows. That must happen before shared state
+ * changes, because a half-finished update would leave other callers waiting forever.
  */
 public final class StackSpaceProbe {
-  /** Compiled some 7 KiB, interpreted the double: more than the way to a socket takes. */
+  /**
+   * About 7 KiB of stack when compiled and twice that when interpreted, which exceeds what a send
+   * needs.
+   */
   private static final int FRAMES = 128;
 
   private StackSpaceProbe() {}
 
   /**
-   * Throws {@link StackOverflowError} if there is too little; takes less than 0.2 µs.
+   * Throws {@link StackOverflowError} if too little stack remains. Takes less than 0.2 µs.
    *
-   * @return nothing of use: it is made of all frames, so that none of them is optimized away
+   * @return a meaningless value that depends on every frame, so that the JIT cannot remove them
    */
   public static long require() {
     return descend(FRAMES, 1, 2, 3);

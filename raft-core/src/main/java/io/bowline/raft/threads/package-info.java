@@ -1,4 +1,6 @@
-/** What a caller's thread must bring along, and when one of ours wakes others. */
+/**
+ * Threading utilities: a stack space check for callers' threads, and batching of thread wake-ups.
+ */
 @NullMarked
 package io.bowline.raft.threads;
 

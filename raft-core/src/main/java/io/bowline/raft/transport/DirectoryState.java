@@ -5,13 +5,13 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 
 /**
- * A directory of one group, as its node describes it to others (identity 1, 11).
+ * The identity and state that a replica announces in a group handshake (identity 1, 11).
  *
- * @param start of this process
- * @param listHash {@code Membership.listHash()} of the list it was bootstrapped with
- * @param featureLevel the newest format that it can read
- * @param applicationLevel the newest level of the application's own that it knows
- * @param address where it listens, for the log only
+ * @param start the current boot ID
+ * @param listHash the {@code Membership.listHash()} of its initial member list
+ * @param featureLevel the highest library format level that it can read
+ * @param applicationLevel the highest application-defined level that it supports
+ * @param address its listen address, used only in log messages
  */
 public record DirectoryState(
     Incarnation incarnation,
@@ -21,7 +21,7 @@ public record DirectoryState(
     int featureLevel,
     int applicationLevel,
     String address) {
-  /** A directory at the first application level. */
+  /** Creates a state with application level 1. */
   public DirectoryState(
       Incarnation incarnation,
       StartPair start,

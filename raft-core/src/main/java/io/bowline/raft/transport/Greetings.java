@@ -7,8 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which founding of each group the client at the other end of one connection was told (identity
- * 20): kept by the connection, for the host. Safe from any thread.
+ * The handshake state of one client connection: the bootstrap ID confirmed for each group (identity
+ * 20). The transport keeps one instance per connection, and the host updates it. Thread-safe.
  */
 public final class Greetings {
   private final Map<GroupId, FoundingId> told = new ConcurrentHashMap<>();
@@ -17,35 +17,38 @@ public final class Greetings {
   private final String name;
   private volatile boolean ended;
 
-  /** Of a new connection whose client has proved no name: nothing was told yet. */
+  /** Creates the state for an unauthenticated client. */
   public Greetings() {
     this("");
   }
 
   /**
-   * The same of a client that has: its sessions have that name, see {@link
+   * Creates the state for an authenticated client, whose sessions carry its name. See {@link
    * io.bowline.raft.model.SessionOpening}.
    */
   public Greetings(String name) {
     this.name = name;
   }
 
-  /** As it was proved; empty for none. */
+  /** Returns the client's authenticated name, or an empty string. */
   public String name() {
     return name;
   }
 
-  /** The client was told so, and goes on with that group. */
+  /** Records a successful handshake for the group. */
   public void tell(GroupId group, FoundingId founding) {
     told.put(group, founding);
   }
 
-  /** It asked for another one. */
+  /** Clears the group's handshake, because the client expects a different bootstrap ID. */
   public void forget(GroupId group) {
     told.remove(group);
   }
 
-  /** What the host does for that group when the connection has ended, in place of an earlier. */
+  /**
+   * Sets the group's cleanup action for when the connection closes, replacing any earlier one. Runs
+   * it immediately if the connection is already closed.
+   */
   public void atEnd(GroupId group, Runnable forget) {
     atEnd.put(group, forget);
     if (ended) {
@@ -53,13 +56,19 @@ public final class Greetings {
     }
   }
 
-  /** The transport calls this when the connection is gone; until then the host keeps it. */
+  /**
+   * Runs the cleanup actions. The transport must call this when the connection closes, or the host
+   * retains the connection.
+   */
   public void end() {
     ended = true;
     atEnd.values().forEach(Runnable::run);
   }
 
-  /** What it was told last; {@code null} if it has not asked, or was refused. */
+  /**
+   * Returns the bootstrap ID confirmed for the group, or null if there was no handshake or it was
+   * refused.
+   */
   public @Nullable FoundingId told(GroupId group) {
     return told.get(group);
   }

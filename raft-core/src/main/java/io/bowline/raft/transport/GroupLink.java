@@ -5,38 +5,44 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 
 /**
- * One group's part of one stream to a peer. The host judges the handshake and lets messages pass.
- * Safe from any thread; never blocks; calls on a stream that is gone do nothing.
+ * One group's channel on a stream to a peer. The host runs the handshake over it and then admits or
+ * refuses the peer. Thread-safe and non-blocking; calls have no effect after the stream closes.
  */
 public interface GroupLink {
-  /** The group. */
+  /** Returns the group that this link carries. */
   GroupId group();
 
-  /** The node at the other end, as it said itself. */
+  /** Returns the node ID that the other end announced. */
   NodeId peer();
 
-  /** Whether this host has dialled: then requests go out and replies come in. */
+  /**
+   * Returns whether this host opened the stream. If so, it sends requests and receives replies on
+   * it.
+   */
   boolean isDialled();
 
   /**
-   * Whether it carries AppendEntries or parts of snapshots, and their replies; if not, votes and
-   * heartbeats.
+   * Returns true if the stream carries entries and snapshot chunks with their replies, and false if
+   * it carries votes and heartbeats.
    */
   boolean isForEntries();
 
-  /** The other end's address, for the log. */
+  /** Returns the remote address, for log messages. */
   String remote();
 
-  /** Says a word of the handshake, whatever waits. */
+  /** Sends a handshake message, even if the send queue is full. */
   void say(GroupWord word);
 
   /**
-   * From now on the group's messages pass, and those that come are that directory's. An older
-   * stream of the same kind that was admitted for the same directory is closed, so that its owner
-   * dials again; another directory's is not touched (identity 15).
+   * Allows the group's Raft messages on this link and attributes incoming ones to {@code peer}.
+   * Closes any older stream of the same kind admitted for that replica, so that its initiator
+   * reconnects. Streams of other incarnations are unaffected (identity 15).
    */
   void admit(Peer peer);
 
-  /** Tells the other side why; no message passes. The dialler is {@code opened} again later. */
+  /**
+   * Refuses the group on this stream and sends the reason to the peer. The initiator later gets
+   * {@link TransportHandler#opened} again, to retry.
+   */
   void refuse(String reason);
 }

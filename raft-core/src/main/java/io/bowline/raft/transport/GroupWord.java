@@ -6,36 +6,42 @@ import io.bowline.raft.model.StartPair;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The four words of a group's handshake on one stream (identity 5, 11, 12): the dialler says hello,
- * is answered, confirms, is confirmed; only then do the group's messages pass. The last two are
- * said between directories that are complete under one founding. Two more words tell a dialler that
- * it is no member any more, or too old.
+ * A handshake message for one group on one stream (identity 5, 11, 12).
+ *
+ * <p>The initiator, which opened the stream, sends {@link Hello} and receives {@link Answer}. If
+ * both replicas have completed the same bootstrap, they exchange {@link Confirm} and {@link
+ * Confirmed}. Only then can Raft messages flow. {@link Removed} and {@link TooOld} tell an
+ * initiator that it cannot take part.
  */
 public sealed interface GroupWord {
-  /** The group that it is about. */
+  /** Returns the group of this handshake. */
   GroupId group();
 
-  /** The dialler's, never used again by its process; the other words repeat it. */
+  /**
+   * Returns the handshake ID. The initiating process never reuses it, and every message of the
+   * handshake carries it.
+   */
   long number();
 
   /**
-   * By the dialler: its directory, and the state of its founding.
+   * Starts the handshake with the initiator's identity and bootstrap state.
    *
-   * @param named whether its membership in force names the directory that it talks to (identity 16)
+   * @param named whether the sender's current membership includes the receiving replica (identity
+   *     16)
    */
   record Hello(GroupId group, long number, DirectoryState self, boolean named)
       implements GroupWord {
-    /** To a directory that is not named, or not known yet. */
+    /** Creates a hello for a replica that is not a member or is not yet identified. */
     public Hello(GroupId group, long number, DirectoryState self) {
       this(group, number, self, false);
     }
   }
 
   /**
-   * The same of the node that was dialled.
+   * Replies with the responder's identity and bootstrap state.
    *
-   * @param named whether its membership in force names the dialler's directory (identity 16)
-   * @param remembered the newest start of the dialler's incarnation that it has seen, if any
+   * @param named whether the responder's current membership includes the initiator (identity 16)
+   * @param remembered the initiator's latest boot ID known to the responder, or null
    */
   record Answer(
       GroupId group,
@@ -44,32 +50,35 @@ public sealed interface GroupWord {
       boolean named,
       @Nullable StartPair remembered)
       implements GroupWord {
-    /** To a directory that is not named. */
+    /** Creates an answer for a replica that is not a member. */
     public Answer(GroupId group, long number, DirectoryState self, @Nullable StartPair remembered) {
       this(group, number, self, false, remembered);
     }
   }
 
   /**
-   * By the dialler: its own file holds the start that was remembered of it.
+   * Confirms that the initiator's stored boot history contains the boot ID in the {@link Answer}.
    *
-   * @param remembered the newest start of the other incarnation that it has seen, if any
+   * @param remembered the responder's latest boot ID known to the initiator, or null
    */
   record Confirm(GroupId group, long number, @Nullable StartPair remembered) implements GroupWord {}
 
-  /** By the node that was dialled: so does its own file; it takes messages. */
+  /**
+   * Confirms that the responder's stored boot history contains the boot ID in the {@link Confirm},
+   * and that it now accepts Raft messages.
+   */
   record Confirmed(GroupId group, long number) implements GroupWord {}
 
   /**
-   * By the node that was dialled, in place of a confirmation or at any time later: the membership
-   * at that index, which is committed, has removed the dialler's directory (identity 17).
+   * Tells the initiator that the committed membership at {@code index} removed it (identity 17).
+   * Sent instead of {@link Confirmed} or at any later time.
    */
   record Removed(GroupId group, long number, Incarnation directory, long index)
       implements GroupWord {}
 
   /**
-   * By the node that was dialled, in place of a confirmation or at any time later: a committed
-   * membership has these levels, and the dialler's hello has named a lower one.
+   * Tells the initiator that a committed membership requires higher levels than it announced. Sent
+   * instead of {@link Confirmed} or at any later time.
    */
   record TooOld(GroupId group, long number, int featureLevel, int applicationLevel)
       implements GroupWord {}

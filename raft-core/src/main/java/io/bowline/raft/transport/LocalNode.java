@@ -4,9 +4,10 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.NodeId;
 
 /**
- * A host as it names itself in the first words on each connection (docs/design/wire-protocol.md).
+ * The identity and limits that a host announces on each new connection
+ * (docs/design/wire-protocol.md).
  *
- * @param maxMessageBytes the most bytes of entries that it joins in one AppendEntries; a single
- *     entry may be larger, and is taken whatever stands here
+ * @param maxMessageBytes the maximum bytes of entries batched into one AppendEntries. A single
+ *     larger entry is still accepted
  */
 public record LocalNode(ClusterId cluster, NodeId node, int featureLevel, int maxMessageBytes) {}

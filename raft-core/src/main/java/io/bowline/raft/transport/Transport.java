@@ -10,66 +10,68 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Carries messages between hosts, for all their groups. Messages may be lost, delayed, reordered or
- * arrive twice, but never altered nor under a wrong sender. All methods are safe from any thread
- * and never block, but for {@link #start} and {@link #close}.
+ * Carries the messages of all groups between hosts. Messages may be lost, delayed, reordered or
+ * duplicated, but never altered or attributed to the wrong sender. All methods must be thread-safe,
+ * and only {@link #start} and {@link #close} may block.
  */
 public interface Transport extends AutoCloseable {
   /** Maximum size in bytes of a message passed to {@link #sendHostMessage}. */
   int MAX_WORD_BYTES = 500 << 10;
 
-  /** Begins to listen and to answer; called once, by the host. */
+  /** Starts listening and passing events to the handler. The host calls this once. */
   void start(LocalNode local, TransportHandler handler) throws IOException;
 
   /**
-   * Serves a group from now on: its handshake begins on every stream that this host has dialled,
-   * and what peers have said of it before is handed over.
+   * Starts serving a group. Triggers its handshake on every outgoing stream, and delivers handshake
+   * messages that arrived for it earlier.
    */
   void openGroup(GroupId group);
 
-  /** Serves it no longer: its links end, and peers that ask are told. */
+  /** Stops serving a group. Closes its links and refuses later handshakes for it. */
   void closeGroup(GroupId group);
 
   /**
-   * The peers with which this host talks about the group; replaces those of before.
+   * Replaces the group's set of peers.
    *
-   * @param addresses where each listens: the stored address, then where else it may be tried while
-   *     it does not answer there
+   * @param addresses for each peer, its stored address followed by fallback addresses to try while
+   *     that one is unreachable
    */
   void peers(GroupId group, Map<NodeId, List<String>> addresses);
 
   /**
-   * Sends, or drops: a request ({@code PreVote, RequestVote, AppendEntries, Heartbeat}) over this
-   * host's own connection to the peer, a reply on the connection on which that directory's requests
-   * come. Only on a stream that was admitted for this very directory (identity 15). {@code
-   * AppendEntries} and their replies never share a connection with the others.
+   * Sends a Raft message, without a delivery guarantee.
    *
-   * @return false if it was dropped: no such stream, or the queue to this peer is full
+   * <p>A request, such as {@code RequestVote} or {@code AppendEntries}, uses this host's outgoing
+   * connection. A reply uses the connection on which the replica's requests arrive. The stream must
+   * have been admitted for exactly this replica (identity 15). {@code AppendEntries} and their
+   * replies never share a connection with votes and heartbeats.
+   *
+   * @return false if the message was dropped because there is no such stream or its queue is full
    */
   boolean send(GroupId group, Peer to, Message message);
 
   /**
-   * Ends every stream that was admitted for that directory: what it said cannot be, or it answers
-   * no more. Its owner dials again after a pause; the reason is logged at both ends.
+   * Closes every stream admitted for a replica that sent an invalid message or stopped responding.
+   * Each initiator reconnects after a backoff, and both ends log the reason.
    */
   void reset(GroupId group, Peer peer, String reason);
 
   /**
-   * Whether the group serves here: knows a leader and applies. A transport that has a health
-   * service answers by it; called at every change.
+   * Reports each change in whether the group is serving here, meaning that it knows a leader and
+   * applies entries. A transport with a health service should publish this.
    */
   default void health(GroupId group, boolean serving) {}
 
   /**
-   * This process begins to close, and its groups will follow. A transport that has a health service
-   * says so, before the first of them is closed.
+   * Called when the host starts to shut down, before any group closes. A transport with a health
+   * service should publish this.
    */
   default void leaving() {}
 
   /**
-   * Whether that peer has lately answered anything on the connection for votes and heartbeats that
-   * this host has dialled. If so, one group that gets no answer does not {@link #reset} it for all,
-   * and a start of many groups waits for that peer.
+   * Returns whether the peer has recently replied, for any group, on this host's outgoing
+   * connection for votes and heartbeats. If so, one unanswered group does not {@link #reset} the
+   * shared connection, and a host that is starting many groups waits for that peer.
    */
   default boolean isAnsweredBy(NodeId peer) {
     return false;
@@ -115,7 +117,9 @@ public interface Transport extends AutoCloseable {
     return false;
   }
 
-  /** Where others reach this host, {@code host:port}; after {@link #start}. */
+  /**
+   * Returns the {@code host:port} at which other hosts reach this one. Valid after {@link #start}.
+   */
   String address();
 
   /** Stops listening, closes all connections. */

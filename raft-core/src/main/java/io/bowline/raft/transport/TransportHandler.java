@@ -11,35 +11,44 @@ import io.bowline.raft.model.Refusal;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Hears what a transport tells its host. Called on transport threads; never blocks. */
+/**
+ * Receives a transport's events on behalf of the host. Called on transport threads; must not block.
+ */
 public interface TransportHandler {
   /**
-   * A stream that this host has dialled may carry the group, or may be asked again after a refusal:
-   * time for a {@link GroupWord.Hello}.
+   * Called when an outgoing stream is ready for the group's {@link GroupWord.Hello}, initially or
+   * after a refusal.
    */
   void opened(GroupLink link);
 
-  /** The other side said a word of the handshake; in the order of the stream. */
+  /** Receives a handshake message, in stream order. */
   void said(GroupLink link, GroupWord word);
 
-  /** The other side refused the group on that stream, and why. */
+  /** Called when the peer has refused the group on this stream. */
   void refused(GroupLink link, String reason);
 
-  /** That stream is gone, or carries the group no more: of the peer nothing comes on it. */
+  /**
+   * Called when the stream closes or stops carrying the group. No further message arrives on the
+   * link.
+   */
   void closed(GroupLink link);
 
   /**
-   * That peer's process seems to be gone: the stream for votes and heartbeats that this host has
-   * dialled was reset from there or was refused, and no stream of the peer's is left. All that it
-   * has sent was handed over before. Not told of what this host has closed, of a refused handshake
-   * or of a time-out. It is a hint: a transport that never gives it costs an election timeout for
-   * each leader that dies, and one that errs costs a leader at worst (protocol 30).
+   * Reports that a peer's process appears to have died: the peer reset or refused the outgoing
+   * connection for votes and heartbeats, and no stream from it remains. Deliver all its messages
+   * first. Do not call this for a local close, a refused handshake or a timeout.
    *
-   * @param connection numbers the streams that this transport dials, from 1
+   * <p>This is only a hint (protocol 30). Without it, failover takes an election timeout. A false
+   * report causes at worst a leader change.
+   *
+   * @param connection the number of the outgoing stream; the transport counts them from 1
    */
   default void gone(GroupId group, NodeId peer, long connection) {}
 
-  /** A message on a link that was admitted, of the directory it was admitted for. */
+  /**
+   * Receives a Raft message on an admitted link. {@code from} is the replica that the link was
+   * admitted for.
+   */
   void received(GroupId group, Peer from, Message message);
 
   /**
@@ -59,26 +68,26 @@ public interface TransportHandler {
   @Deprecated
   default void told(NodeId from, Payload word) {}
 
-  /** A client's requests, a batch; each is answered once, in any order, by any thread. */
+  /** Receives a batch of client requests. Each is answered once, in any order and on any thread. */
   void requests(List<ClientRequest> batch, ReplySink replies);
 
-  /** The client's connection, as a place for answers; safe from any thread, never blocks. */
+  /** Sends replies on one client connection. Thread-safe and non-blocking. */
   interface ReplySink {
     /**
-     * Answers some requests, or tells {@link ClientReply.Members} unasked; what is for a connection
-     * that is gone goes nowhere.
+     * Sends replies or unsolicited {@link ClientReply.Members} updates. Discards them if the
+     * connection is closed.
      */
     void reply(List<ClientReply> replies);
 
     /**
-     * What the host keeps for this connection, made with it: the same one each time. The transport
-     * {@link Greetings#end ends} it with the connection.
+     * Returns this connection's handshake state, always the same instance. The transport calls
+     * {@link Greetings#end} when the connection closes.
      */
     Greetings greetings();
 
     /**
-     * Asked before each query runs, for a small one may have a large answer: why there is no room
-     * for it now; null if there is.
+     * Returns a refusal if the connection cannot buffer more replies, otherwise null. Checked
+     * before each query, because a small query can have a large reply.
      */
     default @Nullable Refusal noRoom() {
       return null;

@@ -1,6 +1,7 @@
 /**
- * The SPI by which messages leave and arrive. Uses {@code model} only. A transport never blocks a
- * caller and hands everything over on threads of its own. Begin with {@code Transport}.
+ * The service provider interface for sending and receiving messages. A transport sends without
+ * blocking and delivers events on its own threads. Depends only on {@code model}. Start with {@code
+ * Transport}.
  */
 @NullMarked
 package io.bowline.raft.transport;

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** A client on virtual time whose nodes answer what the test says. */
+/** Base class for tests that run a client on virtual time against scripted nodes. */
 abstract class ClientUnderTest {
   static final Duration TIMEOUT = Duration.ofSeconds(10);
   static final Duration ATTEMPT = Duration.ofSeconds(1);
@@ -22,7 +22,7 @@ abstract class ClientUnderTest {
   final ScriptedNodes nodes = new ScriptedNodes();
   final RaftClient<String, String> client = builder().open();
 
-  /** Of calls whose outcome is not what the test is about. */
+  /** Collects futures that the test does not inspect individually. */
   final List<CompletableFuture<Outcome<String>>> outcomes = new ArrayList<>();
 
   RaftClientBuilder<String, String> builder() {
@@ -41,7 +41,7 @@ abstract class ClientUnderTest {
         .maxCommandBytes(50);
   }
 
-  /** A client whose session 7 is open, and the connection to its leader. */
+  /** Opens session 7, commits one command, and returns the connection to the leader. */
   Talk connected() {
     CompletableFuture<Outcome<String>> first = client.submit("first");
     Talk talk = nodes.last().open();

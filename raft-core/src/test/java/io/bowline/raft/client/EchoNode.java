@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** A leader with a thread of its own, which answers all that waits in one batch, with an echo. */
+/** A fake leader that echoes each batch of commands on its own thread. */
 final class EchoNode implements ClientTransport {
   private final LinkedBlockingQueue<Runnable> work = new LinkedBlockingQueue<>();
   private final Thread thread = new Thread(this::run, "echo-node");
 
-  /** Sequences applied; read after {@link #close}. */
+  /** The applied sequence numbers. Read only after {@link #close}. */
   final Set<Long> applied = new HashSet<>();
 
   private long index;
@@ -53,7 +53,7 @@ final class EchoNode implements ClientTransport {
       Payload reply = Payload.EMPTY;
       if (request instanceof ClientRequest.Command command) {
         if (!applied.add(command.session().sequence())) {
-          throw new AssertionError("a duplicate where nothing is lost: " + command);
+          throw new AssertionError("duplicate command on a lossless connection: " + command);
         }
         reply = command.command();
       }
@@ -72,7 +72,7 @@ final class EchoNode implements ClientTransport {
     }
   }
 
-  /** Ends the thread behind all that was sent. */
+  /** Stops the thread after it has processed all queued requests. */
   @Override
   public void close() {
     work.add(() -> stopped = true);

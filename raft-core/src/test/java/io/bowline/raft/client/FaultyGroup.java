@@ -17,14 +17,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group as a client sees it, reduced to one history and one session table, at its worst: answers
- * get lost, come late or twice; connections break before, between and behind; leadership moves;
- * what was taken is applied late, or never; sessions expire.
+ * A fake group, modelled as one command history and one session table, that injects faults. Replies
+ * are lost, delayed or duplicated; connections break; the leader changes; accepted commands are
+ * applied late or never; and sessions expire.
  */
 final class FaultyGroup implements ClientTransport {
   private static final List<String> ADDRESSES = List.of("a", "b", "c");
 
-  /** Every command that was applied, in order: what a client must not be wrong about. */
+  /** The applied commands in order, against which the client's outcomes are checked. */
   final List<String> history = new ArrayList<>();
 
   private final VirtualTime time;
@@ -43,7 +43,7 @@ final class FaultyGroup implements ClientTransport {
     this.leader = "a";
   }
 
-  /** From now on nothing goes wrong any more. */
+  /** Stops injecting faults and ensures that there is a leader. */
   void heal() {
     healed = true;
     leader = leader == null ? "b" : leader;
@@ -53,13 +53,13 @@ final class FaultyGroup implements ClientTransport {
     return !healed && random.nextInt(100) < faultPercent;
   }
 
-  /** From now on every answer arrives, and says that nobody leads. */
+  /** Stops injecting faults and leaves the group without a leader. */
   void loseLeader() {
     healed = true;
     leader = null;
   }
 
-  /** Now and then: another leader, none, or a session gone. */
+  /** Randomly changes or removes the leader, or expires all sessions. */
   void disturb() {
     if (fault()) {
       leader = random.nextInt(3) == 0 ? null : ADDRESSES.get(random.nextInt(3));
@@ -82,7 +82,7 @@ final class FaultyGroup implements ClientTransport {
     return Duration.ofNanos(micros * 1_000);
   }
 
-  /** Applies it now, wherever it was proposed; exactly as a session table would. */
+  /** Applies a request with the same deduplication as the real session table. */
   private ClientReply apply(ClientRequest request) {
     long id = request.id();
     if (request instanceof ClientRequest.Greet) {
@@ -169,7 +169,7 @@ final class FaultyGroup implements ClientTransport {
 
     private void arrive(ClientRequest request) {
       if (gone) {
-        return; // it was still in the pipe
+        return; // the request was lost with the connection
       }
       if (request instanceof ClientRequest.Greet && !fault()) {
         answer(new ClientReply.Members(new FoundingId(1, 2), 1, ADDRESSES));
@@ -189,7 +189,8 @@ final class FaultyGroup implements ClientTransport {
         case 0 -> answer(refused(request, new Refusal.Overloaded("bytes", 1, 2), null));
         case 1 -> answer(refused(request, new Refusal.Overwritten(), null));
         case 2 -> answer(refused(request, new Refusal.Closed("stopping"), null));
-        case 3 -> time.after(delay(), () -> answer(apply(request))); // and nobody may be waiting
+        // possibly after the client gave up
+        case 3 -> time.after(delay(), () -> answer(apply(request)));
         case 4 -> {
           answer(new ClientReply.Unknown(request.id(), "stepped down"));
           applyLate(request);
@@ -203,7 +204,7 @@ final class FaultyGroup implements ClientTransport {
       }
     }
 
-    /** It stays in a log, may be committed by another leader, and nobody answers. */
+    /** Models an unanswered entry that a later leader may or may not commit. */
     private void applyLate(ClientRequest request) {
       if (random.nextBoolean()) {
         time.after(Duration.ofMillis(random.nextInt(8_000)), () -> apply(request));

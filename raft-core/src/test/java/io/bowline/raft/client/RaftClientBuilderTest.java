@@ -30,7 +30,7 @@ class RaftClientBuilderTest {
   }
 
   @Test
-  @SuppressWarnings("NullAway") // what an embedder without its checks may hand in
+  @SuppressWarnings("NullAway") // callers without null checking can pass null
   void whatIsNullIsNamedLikeAnyOtherProblem() {
     RaftClientBuilder<?, ?> builder =
         RaftClient.builder()

@@ -17,8 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * Calls leave together where they can, and code that is not the client's (codecs, callbacks,
- * executors) costs its own call only.
+ * Tests request batching, and that a failing codec, callback or executor affects only its own call.
  */
 class RaftClientCallsTest extends ClientUnderTest {
   @Test
@@ -224,6 +223,6 @@ class RaftClientCallsTest extends ClientUnderTest {
     time.settle();
 
     assertThat(outcome).isCompletedExceptionally();
-    assertThatThrownBy(outcome::join).hasMessageContaining("use submit or query");
+    assertThatThrownBy(outcome::join).hasMessageContaining("use the asynchronous submit or query");
   }
 }

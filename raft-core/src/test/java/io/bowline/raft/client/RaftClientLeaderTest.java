@@ -15,15 +15,15 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * A client looks for the node that leads: by hints, by guesses, and away from nodes that are
- * silent, closed or of another founding.
+ * Tests leader discovery: following hints, rotating addresses, and avoiding nodes that are
+ * unresponsive, closed or have a different bootstrap ID.
  */
 class RaftClientLeaderTest extends ClientUnderTest {
   private static final FoundingId HERE = new FoundingId(1, 2);
   private static final FoundingId THERE = new FoundingId(3, 4);
   private static final Refusal OTHER = new Refusal.OtherFounding(HERE, THERE);
 
-  /** Each of the three addresses has its turn. */
+  /** Makes each of the three nodes refuse the client. */
   private void turnAwayAll(Refusal refusal) {
     for (int i = 0; i < 3; i++) {
       time.advance(Duration.ofMillis(400));
@@ -97,7 +97,7 @@ class RaftClientLeaderTest extends ClientUnderTest {
     assertThat(nodes.last()).isSameAs(talk);
   }
 
-  /** The leader is well: the others still name it. */
+  /** The leader is healthy, so the other nodes still redirect to it. */
   @Test
   void aConnectionThatBreaksCostsOnePause() {
     Talk leader = connected();
@@ -112,7 +112,7 @@ class RaftClientLeaderTest extends ClientUnderTest {
     assertThat(nodes.last().address).isEqualTo(leader.address);
   }
 
-  /** Who names it has not noticed yet. */
+  /** The nodes that redirect to the failed leader have not noticed its failure yet. */
   @Test
   void aNodeThatBreaksTwiceIsNotAskedAgainAtOnce() {
     Talk leader = connected();
@@ -171,10 +171,15 @@ class RaftClientLeaderTest extends ClientUnderTest {
     time.advance(Duration.ofMillis(10));
 
     assertThat(next.address).isEqualTo("d");
-    assertThat(nodes.last().address).as("who never led here is not believed").isIn("a", "b", "c");
+    assertThat(nodes.last().address)
+        .as("the hint of a closed non-leader is ignored")
+        .isIn("a", "b", "c");
   }
 
-  /** Until the election is over the others name the dead one, whose machine refuses. */
+  /**
+   * Until the election ends, the other nodes redirect to the dead leader, which refuses
+   * connections.
+   */
   @Test
   void aLeaderThatIsElectedSoonIsFoundSoon() {
     for (int electedAt = 20; electedAt <= 100; electedAt += 5) {
@@ -224,7 +229,10 @@ class RaftClientLeaderTest extends ClientUnderTest {
     assertThat(hinted.lastBatch()).hasSize(4);
   }
 
-  /** Each call is given up before the node could be; found by the check REFUSED_TOO_LONG. */
+  /**
+   * Each call times out before the attempt timeout, so the node's silence must be measured across
+   * calls.
+   */
   @Test
   void aSilentNodeIsLeftAlthoughNoCallWaitsForSoLong() {
     Duration timeout = ATTEMPT.multipliedBy(3).dividedBy(4);

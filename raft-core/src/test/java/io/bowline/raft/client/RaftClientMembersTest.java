@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** A client follows the members of its group, and keeps what it was given as a last resort. */
+/**
+ * Tests that a client tracks membership changes and keeps its configured addresses as a last
+ * resort.
+ */
 class RaftClientMembersTest extends ClientUnderTest {
   private static final FoundingId HERE = new FoundingId(1, 2);
   private static final Duration AN_ELECTION = Duration.ofSeconds(2);
@@ -21,7 +24,10 @@ class RaftClientMembersTest extends ClientUnderTest {
     return new ClientReply.Members(HERE, index, List.of(addresses));
   }
 
-  /** Whom it asks for so long after its leader has gone; the living know of no leader. */
+  /**
+   * Disconnects the leader and returns the addresses that the client tries during {@code span}.
+   * Live nodes reply without a leader hint.
+   */
   private Set<String> askedAfter(Talk leader, Duration span, String... living) {
     outcomes.add(client.submit("x"));
     leader.lose("gone");
@@ -88,7 +94,7 @@ class RaftClientMembersTest extends ClientUnderTest {
         .startsWith("d", "e");
   }
 
-  /** It may be the last of the old ones, cut off from those who have replaced it. */
+  /** The member may belong to an old membership and be partitioned from its replacements. */
   @Test
   void aMemberThatNeverKnowsALeaderDoesNotHideTheGivenAddresses() {
     Talk leader = connected();
@@ -97,7 +103,7 @@ class RaftClientMembersTest extends ClientUnderTest {
     assertThat(askedAfter(leader, ATTEMPT.multipliedBy(4), "d")).contains("a", "b", "c");
   }
 
-  /** Members may be known to each other by other names than to their clients. */
+  /** Clients may reach a member at a different address than the other members do. */
   @Test
   void aGivenAddressThatIsNoMembersIsAskedAsLongAsItAnswers() {
     Talk leader = connected();

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * Each call ends by its deadline, and says no more than is certain: committed, not committed, or
- * unknown.
+ * Tests that every call completes by its deadline, and reports a definite outcome only when it is
+ * certain.
  */
 class RaftClientOutcomeTest extends ClientUnderTest {
   @Test
@@ -105,7 +105,7 @@ class RaftClientOutcomeTest extends ClientUnderTest {
 
     assertThat(refusal(outcome)).isInstanceOf(Refusal.TimedOut.class);
     assertThat(refusal(outcome).toString()).contains("uncommittedBytes");
-    assertThat(talk.received().size()).as("paced by pauses").isLessThan(150);
+    assertThat(talk.received().size()).as("retries are limited by backoff").isLessThan(150);
   }
 
   @Test

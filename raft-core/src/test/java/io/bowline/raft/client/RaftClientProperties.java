@@ -18,7 +18,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** A client against a group that loses, delays, doubles, moves and forgets. */
+/** Property tests of a client against a {@link FaultyGroup}. */
 class RaftClientProperties {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
@@ -30,12 +30,14 @@ class RaftClientProperties {
     run.submitAll();
     run.time.advance(TIMEOUT);
     run.group.heal();
-    run.time.advance(Duration.ofSeconds(30)); // also for what a log still applies late
+    run.time.advance(Duration.ofSeconds(30)); // long enough for delayed commands to be applied
 
     CompletableFuture<Outcome<String>> last = run.client.submit("last");
     run.time.advance(TIMEOUT);
 
-    assertThat(last.join()).as("the client goes on").isInstanceOf(Outcome.Committed.class);
+    assertThat(last.join())
+        .as("the client recovers after the faults stop")
+        .isInstanceOf(Outcome.Committed.class);
     for (Map.Entry<String, CompletableFuture<Outcome<String>>> call : run.commands.entrySet()) {
       int applied = Collections.frequency(run.group.history, call.getKey());
       assertThat(call.getValue()).as(call.getKey()).isDone();
@@ -121,7 +123,7 @@ class RaftClientProperties {
           time.advance(Duration.ofMillis(random.nextInt(200)));
         }
       }
-      if (faulty && random.nextBoolean()) { // the last calls see nothing but refusals to the end
+      if (faulty && random.nextBoolean()) { // the final calls are refused until they time out
         for (int i = 60; i < 80; i++) {
           String text = "c" + i;
           commands.put(text, client.submit(text));

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Each mode of a read goes to a node that can serve it, and away from one that cannot. */
+/** Tests routing and failover for each read mode. */
 class RaftClientReadModesTest extends ClientUnderTest {
   private static final FoundingId HERE = new FoundingId(1, 2);
   private static final FoundingId THERE = new FoundingId(3, 4);
@@ -44,7 +44,10 @@ class RaftClientReadModesTest extends ClientUnderTest {
     return nodes.last();
   }
 
-  /** The nearest node is cut off, and the reads are served by the leader that it has named. */
+  /**
+   * Makes reads fail over from the preferred node to the leader, and returns the leader's
+   * connection.
+   */
   private Talk away() {
     refuse(readNear(ANY).open(), UNCONFIRMED, "b");
     Talk leader = nodes.last().open();
@@ -82,7 +85,7 @@ class RaftClientReadModesTest extends ClientUnderTest {
     outcomes.add(client.query("x"));
 
     assertThat(guessed.received())
-        .as("one is asked to find out, whatever read waits there")
+        .as("one leader-only request is sent although another read is pending")
         .hasSize(3);
     assertThat(client.stats().leader()).isNull();
   }
@@ -152,7 +155,7 @@ class RaftClientReadModesTest extends ClientUnderTest {
 
     Talk scout = readNear(ANY);
     assertThat(scout.address).isEqualTo("near");
-    assertThat(leader.received()).as("they do not wait for it").hasSize(3);
+    assertThat(leader.received()).as("reads do not wait for the probe connection").hasSize(3);
     serve(scout.open());
     readNear(ANY);
     time.advance(ATTEMPT.dividedBy(2));

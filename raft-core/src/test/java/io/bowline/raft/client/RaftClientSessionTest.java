@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A client keeps a session, so that a command that is sent again counts once (thesis §6.3). */
+/**
+ * Tests client sessions, which ensure that a retried command is applied at most once (thesis §6.3).
+ */
 class RaftClientSessionTest extends ClientUnderTest {
   @Test
   void firstCommandOpensASessionAndIsAnswered() {
@@ -102,7 +104,10 @@ class RaftClientSessionTest extends ClientUnderTest {
     assertThat(outcome.join()).isInstanceOf(Outcome.Unknown.class);
   }
 
-  /** Its call has been asked again since, and answered; the session is gone all the same. */
+  /**
+   * The refusal arrives after a retry has completed the call, but still shows that the session
+   * expired.
+   */
   @Test
   void aLateWordThatTheSessionHasExpiredIsHeard() {
     Talk talk = connected();

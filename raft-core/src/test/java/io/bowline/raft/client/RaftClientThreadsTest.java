@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Real threads: nothing is lost between those who submit, those who answer and those who wait. */
+/** Tests on real threads that concurrent submissions, replies and callbacks lose no outcome. */
 class RaftClientThreadsTest {
   private static final int THREADS = 6;
   private static final int CALLS = 2_000;
@@ -103,7 +103,9 @@ class RaftClientThreadsTest {
       Outcome<String> beside = client.submit("3").get(10, TimeUnit.SECONDS);
 
       assertThat(reply(beside)).isEqualTo("3");
-      assertThat(blocked.get(10, TimeUnit.SECONDS)).as("2 was told while 1 waited").isTrue();
+      assertThat(blocked.get(10, TimeUnit.SECONDS))
+          .as("call 2 completed while the callback of call 1 was blocked")
+          .isTrue();
       assertThat(reply(client.submitAndWait("4"))).isEqualTo("4");
     }
     node.close();
@@ -140,7 +142,7 @@ class RaftClientThreadsTest {
     }
   }
 
-  /** As a callback does that asks again at once, whenever it is refused. */
+  /** Reproduces the stack overflow of a callback that resubmits immediately after every refusal. */
   @Test
   @Timeout(60)
   @Tag("slow")
@@ -162,7 +164,8 @@ class RaftClientThreadsTest {
   }
 
   /** Calls itself until the stack is full, and then submits from each frame on the way back. */
-  @SuppressWarnings({"FutureReturnValueIgnored", "InfiniteRecursion"}) // both as in the wild
+  // deliberately imitates faulty user code
+  @SuppressWarnings({"FutureReturnValueIgnored", "InfiniteRecursion"})
   private static void submitAtTheEnd(RaftClient<String, String> client, AtomicInteger left) {
     try {
       submitAtTheEnd(client, left);
@@ -174,7 +177,7 @@ class RaftClientThreadsTest {
     }
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // the stream goes on in the callback
+  @SuppressWarnings("FutureReturnValueIgnored") // the callback submits the next command
   private static void next(
       RaftClient<String, String> client, AtomicInteger left, CompletableFuture<Void> end) {
     if (left.getAndDecrement() <= 0) {

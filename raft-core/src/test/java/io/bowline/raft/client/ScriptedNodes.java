@@ -17,14 +17,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A transport whose nodes do what the test says, when the test says so. */
+/** A fake transport on which the test controls every connection event and reply. */
 final class ScriptedNodes implements ClientTransport {
   final List<Talk> talks = new ArrayList<>();
 
-  /** By what each session is named beside its index. */
+  /** Session keys by session ID. */
   private final Map<Long, SessionKey> keys = new HashMap<>();
 
-  /** What every node answers to a greeting; {@code null} if the test answers by itself. */
+  /**
+   * The bootstrap ID in automatic handshake replies, or null if the test answers handshakes itself.
+   */
   @Nullable FoundingId founding = new FoundingId(1, 2);
 
   @Override
@@ -54,7 +56,7 @@ final class ScriptedNodes implements ClientTransport {
     final String address;
     final List<List<ClientRequest>> batches = new ArrayList<>();
 
-    /** Those that were answered without being asked by the test. */
+    /** The handshakes that were answered automatically. */
     final List<ClientRequest.Greet> greetings = new ArrayList<>();
 
     boolean closedByClient;
@@ -127,7 +129,6 @@ final class ScriptedNodes implements ClientTransport {
       return (ClientRequest.Command) lastRequest();
     }
 
-    /** Commands of the last batch. */
     List<ClientRequest> lastBatch() {
       return batches.get(batches.size() - 1);
     }
@@ -149,7 +150,7 @@ final class ScriptedNodes implements ClientTransport {
       reply(new ClientReply.Refused(request.id(), new Refusal.NotLeader(), leader, leaderAddress));
     }
 
-    /** Answers the session's opening. */
+    /** Answers the pending {@code OpenSession} request with the given session ID. */
     void openSession(long id) {
       ClientRequest request = lastRequest();
       assertThat(request).isInstanceOf(ClientRequest.OpenSession.class);

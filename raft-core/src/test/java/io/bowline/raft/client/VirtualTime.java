@@ -7,7 +7,7 @@ import java.util.Random;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
-/** One thread, a clock that the test moves, tasks in the order of their time. */
+/** A single-threaded environment whose clock the test advances. Tasks run in deadline order. */
 final class VirtualTime implements ClientEnvironment {
   private final PriorityQueue<Task> tasks =
       new PriorityQueue<>(Comparator.comparingLong(Task::atNanos).thenComparingLong(Task::number));

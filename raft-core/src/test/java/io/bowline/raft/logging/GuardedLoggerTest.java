@@ -7,11 +7,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 
-/** A logger is foreign code: what it throws costs the line. */
+/** Tests that a failing or outdated logging backend cannot break its caller. */
 class GuardedLoggerTest {
-  /** As slf4j 1.7 had it. */
+  /** A logger without the fluent API, as in slf4j 1.7. */
   private interface OldLogger {
-    @SuppressWarnings("unused") // found, or not, by its name
+    @SuppressWarnings("unused") // the interface is only inspected by reflection
     void info(String message);
   }
 

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/** Frames whose checksums are right and whose content nobody can mean: refused when accepted. */
+/** Tests that decoding rejects frames with correct checksums but invalid content. */
 class EntryValidatorTest {
   private static final int FLAGS = 5;
   private static final int RESERVED = 6;
@@ -32,7 +32,7 @@ class EntryValidatorTest {
         .isInstanceOf(CorruptFrameException.class);
   }
 
-  /** A command of a session shorter than its header was halted at where it was applied. */
+  /** A session command shorter than its header would otherwise halt the node when applied. */
   @Test
   void aPayloadIsOfItsType() throws CorruptFrameException {
     byte[] three = {1, 2, 3};
@@ -87,7 +87,7 @@ class EntryValidatorTest {
     }
   }
 
-  /** With a header checksum that is right again. */
+  /** Recomputes the header checksum. */
   private static byte[] sealed(byte[] bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, HEADER_CRC);

@@ -6,7 +6,7 @@ import java.lang.reflect.RecordComponent;
 import org.junit.jupiter.api.Test;
 
 class GroupSettingsTest {
-  /** By all components, so that one that is added later is kept, too. */
+  /** Uses reflection so that components added later are covered too. */
   @Test
   void otherLevelsChangeNothingElse() throws ReflectiveOperationException {
     RecordComponent[] components = GroupSettings.class.getRecordComponents();

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * One message of a replication that no leader reaches would make a follower deaf to all that come.
+ * One message with a huge replication stream number would make a follower ignore all later streams.
  */
 class MessageValidatorTest {
   private static final NodeId N2 = NodeId.of("n2");
@@ -26,7 +26,7 @@ class MessageValidatorTest {
   void aReplicationThatNobodyReachesIsRefused(int replication) {
     assertThat(ofReplication(replication))
         .extracting(Message::problem)
-        .containsOnly("no leader comes to replication " + replication + " in its term");
+        .containsOnly("replication stream number out of range: " + replication);
   }
 
   @Test

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what {@link RecordText} writes, from left to right. */
+/** A recursive-descent parser for the {@link RecordText} format. */
 final class RecordReader {
   private final String text;
   private int at;
@@ -15,12 +15,12 @@ final class RecordReader {
     this.text = text;
   }
 
-  /** A whole line. */
+  /** Parses the entire line as one record. */
   Object record(Class<?> type) {
     Object record = components(shapeOf(word(), type));
     skipSpaces();
     if (at < text.length()) {
-      throw refuse("'" + text.substring(at) + "' is left over");
+      throw refuse("unexpected trailing text '" + text.substring(at) + "'");
     }
     return record;
   }
@@ -29,12 +29,12 @@ final class RecordReader {
     Map<String, Class<?>> names = RecordText.namesOf(type);
     Class<?> found = names.get(name);
     if (found == null) {
-      throw refuse("'" + name + "' is none of " + names.keySet());
+      throw refuse("'" + name + "' is not one of " + names.keySet());
     }
     return RecordShape.of(found);
   }
 
-  /** {@code name=value} until the line or the braces end. */
+  /** Parses {@code name=value} pairs up to a closing brace or the end of the line. */
   private Object components(RecordShape shape) {
     List<RecordShape.Component> components = shape.components();
     @Nullable Object[] values = new Object[components.size()];
@@ -164,14 +164,14 @@ final class RecordReader {
     try {
       return Math.multiplyExact(Long.parseLong(word.substring(0, digits)), unit);
     } catch (NumberFormatException e) {
-      throw refuse("'" + word + "' is no number");
+      throw refuse("'" + word + "' is not a number");
     }
   }
 
   private EntryId entryId(String word) {
     int between = word.indexOf('@');
     if (between < 0) {
-      throw refuse("'" + word + "' is no index@term");
+      throw refuse("'" + word + "' is not of the form index@term");
     }
     return new EntryId(number(word.substring(0, between)), number(word.substring(between + 1)));
   }
@@ -276,7 +276,8 @@ final class RecordReader {
         return constant;
       }
     }
-    throw new IllegalArgumentException("'" + word + "' is none of " + type.getSimpleName());
+    throw new IllegalArgumentException(
+        "'" + word + "' is not a constant of " + type.getSimpleName());
   }
 
   private String quoted() {
@@ -286,7 +287,7 @@ final class RecordReader {
         at++;
       }
       if (at >= text.length()) {
-        throw refuse("a quotation does not end");
+        throw refuse("unterminated string");
       }
       out.append(text.charAt(at++));
     }
@@ -310,7 +311,7 @@ final class RecordReader {
       at++;
     }
     if (at == start) {
-      throw refuse("a word is missing");
+      throw refuse("expected a token");
     }
     return text.substring(start, at);
   }

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How to take a record apart and put it together; found out once for each record. */
+/** Cached reflective access to a record class's components and canonical constructor. */
 final class RecordShape {
   private static final ClassValue<RecordShape> SHAPES =
       new ClassValue<>() {
@@ -19,7 +19,6 @@ final class RecordShape {
         }
       };
 
-  /** One component. */
   record Component(String name, Class<?> type, Type genericType, MethodHandle accessor) {
     @Nullable Object of(Object record) {
       try {
@@ -29,7 +28,7 @@ final class RecordShape {
       }
     }
 
-    /** Whether it is a time or a duration in ns. */
+    /** Whether the component's name marks it as a time or duration in nanoseconds. */
     boolean isTime() {
       return name.endsWith("Nanos") || name.endsWith("Time") || name.equals("time");
     }
@@ -43,7 +42,7 @@ final class RecordShape {
     name = type.getSimpleName();
     RecordComponent[] parts = type.getRecordComponents();
     if (parts == null) {
-      throw new IllegalArgumentException(type + " is no record");
+      throw new IllegalArgumentException(type + " is not a record");
     }
     try {
       MethodHandles.Lookup lookup = MethodHandles.lookup();

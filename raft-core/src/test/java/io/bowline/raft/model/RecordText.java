@@ -8,21 +8,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Any record as one line {@code Name component=value …}, and back: traces, the simulator and the
- * scenarios of the core share it. A component that is left out when reading is 0, false, none or
- * empty. Times are printed in ms where they are whole ones and read with any unit.
+ * Converts records to and from one-line text, {@code Name component=value …}, for core scenarios
+ * and traces. An omitted component is read as 0, false, null or empty. Times are written in ms when
+ * exact, and are read in any unit.
  *
- * <p>Shorter forms: an entry {@code 7@3}, a run {@code 7@3..9@3}, null {@code none}, a list {@code
- * [a b]}, a record within a record {@code Name{…}}, bytes {@code 0x0aff}. Of entries only index,
- * term and memberships are told: {@code 3@2..4@2+5@3:{n1#a n2}}; read back they are no-ops. A
- * member is {@code id:role#incarnation!priority^level/address}, each part but the id only where it
- * is not the usual one; a peer is {@code id#incarnation}, a removed directory {@code
- * -incarnation@index}.
+ * <p>Short forms: entry ID {@code 7@3}, term run {@code 7@3..9@3}, null {@code none}, list {@code
+ * [a b]}, nested record {@code Name{…}}, bytes {@code 0x0aff}. A batch shows only indexes, terms
+ * and memberships, as in {@code 3@2..4@2+5@3:{n1#a n2}}; other entries are read back as no-ops. A
+ * member is {@code id:role#incarnation!priority^level/address}, with default parts omitted. A peer
+ * is {@code id#incarnation}, and a removed replica is {@code -incarnation@index}.
  */
 public final class RecordText {
   private RecordText() {}
 
-  /** One line for a record. */
+  /** Formats a record as one line. */
   public static String write(Object record) {
     StringBuilder out = new StringBuilder();
     RecordShape shape = RecordShape.of(record.getClass());
@@ -32,16 +31,19 @@ public final class RecordText {
   }
 
   /**
-   * The record of a line.
+   * Parses a line.
    *
-   * @param type the record, or a sealed interface of records
-   * @throws IllegalArgumentException naming what cannot be read
+   * @param type a record class, or a sealed interface of records
+   * @throws IllegalArgumentException if the line is malformed
    */
   public static <T> T read(String line, Class<T> type) {
     return type.cast(new RecordReader(line).record(type));
   }
 
-  /** The records that a sealed interface permits, by name; of a record, itself. */
+  /**
+   * Returns the record classes that a sealed interface permits, by simple name. A record class maps
+   * to itself.
+   */
   public static Map<String, Class<?>> namesOf(Class<?> type) {
     Map<String, Class<?>> names = new TreeMap<>();
     if (type.isRecord()) {
@@ -138,7 +140,7 @@ public final class RecordText {
     }
   }
 
-  /** Runs of one term, cut behind each membership entry. */
+  /** Writes term runs, splitting them after each membership entry. */
   private static void writeEntries(StringBuilder out, EntryBatch batch) {
     if (batch.isEmpty()) {
       out.append("[]");

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The pure decision, carried out until it finds nothing more. */
+/** Applies the planner's transfers until it proposes no more, then checks the balance. */
 class LeaderBalancePlannerTest {
   private final Set<NodeId> hosts = new TreeSet<>();
   private final Map<GroupId, LeaderReport> groups = new TreeMap<>();
@@ -37,7 +37,7 @@ class LeaderBalancePlannerTest {
       if (move == null) {
         return moves;
       }
-      assertThat(moves).as("it ends").isLessThan(5 * groups.size());
+      assertThat(moves).as("balancing terminates").isLessThan(5 * groups.size());
       LeaderReport led = Objects.requireNonNull(groups.get(move.group()));
       assertThat(led.successors()).contains(move.to());
       List<NodeId> others =
