@@ -145,7 +145,7 @@ def begin():
                             'static_configs': [{'targets': [node.http for node in nodes]}]}]}))
     subprocess.run(['promtool', 'check', 'config', WORK / 'prometheus.yml'], check=True)
     nodes[0].start('bootstrap')
-    waits = nodes[0].says('founding not complete')
+    waits = nodes[0].says('bootstrap not complete')
     for node in nodes[1:]:
         node.start('bootstrap')
     leader, _, _ = roles()

@@ -156,7 +156,7 @@ class OpeningErrorsTest {
   void anIdOfOtherCharactersIsRefused() {
     assertThatThrownBy(() -> NodeId.of("n 1"))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("node id 'n 1' is not 1 to 63 of [A-Za-z0-9._-]");
+        .hasMessageContaining("node id 'n 1' must be 1 to 63 characters from [A-Za-z0-9._-]");
   }
 
   @Test

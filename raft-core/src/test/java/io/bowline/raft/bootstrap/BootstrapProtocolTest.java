@@ -316,7 +316,7 @@ class BootstrapProtocolTest extends FounderUnderTest {
     answered(2, fresh(2));
 
     assertThat(founder.status().text())
-        .isEqualTo("founding not complete: waits for n2 (fresh), n3 (not met)");
+        .isEqualTo("bootstrap not complete: waiting for n2 (fresh), n3 (not met)");
     done(founder.linkClosed(line(2, "to")));
     assertThat(founder.status().text()).contains("n2 (fresh, not connected)");
   }

@@ -220,9 +220,12 @@ class DirectoryTrustTest {
   @Test
   void namesThatLeaveTheDirectoryAreNone() {
     for (String name : List.of(".", "..")) {
-      assertThatThrownBy(() -> GroupId.of(name)).hasMessageContaining("no name of a directory");
-      assertThatThrownBy(() -> NodeId.of(name)).hasMessageContaining("no name of a directory");
-      assertThatThrownBy(() -> ClusterId.of(name)).hasMessageContaining("no name of a directory");
+      assertThatThrownBy(() -> GroupId.of(name))
+          .hasMessageContaining("cannot be used as a directory name");
+      assertThatThrownBy(() -> NodeId.of(name))
+          .hasMessageContaining("cannot be used as a directory name");
+      assertThatThrownBy(() -> ClusterId.of(name))
+          .hasMessageContaining("cannot be used as a directory name");
     }
     assertThat(GroupId.of("...").value()).isEqualTo("...");
   }
