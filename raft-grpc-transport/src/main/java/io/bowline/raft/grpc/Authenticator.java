@@ -2,15 +2,15 @@ package io.bowline.raft.grpc;
 
 import java.util.Optional;
 
-/** Knows clients by a token, where they have no certificate. */
+/** Authenticates clients by bearer token, as an alternative to a client certificate. */
 @FunctionalInterface
 public interface Authenticator {
   /**
-   * Once for each stream, on a thread of the transport: it must not block. What it throws refuses
-   * the client.
+   * Maps a token to a client name. Called once per stream on a transport thread, so it must be
+   * thread-safe and must not block. If it throws, the client is rejected.
    *
-   * @param token as the client has sent it
-   * @return the client's name; empty if the token proves nothing
+   * @param token the token that the client sent, without the {@code Bearer} prefix
+   * @return the client's name, or empty if the token is invalid
    */
   Optional<String> nameOf(String token);
 }

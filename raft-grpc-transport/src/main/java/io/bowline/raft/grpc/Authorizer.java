@@ -2,15 +2,15 @@ package io.bowline.raft.grpc;
 
 import io.bowline.raft.model.GroupId;
 
-/** Decides which client may use which group, and which operator may see and change it. */
+/** Decides which groups a client may use, and which groups an operator may inspect and change. */
 @FunctionalInterface
 public interface Authorizer {
-  /** Each one whose certificate or token was taken may use each group. */
+  /** Allows every authenticated caller to use every group. */
   Authorizer ALL_GROUPS = (caller, group) -> true;
 
   /**
-   * Asked when a stream first uses that group, on a thread of the transport: it must not block.
-   * What it throws refuses the client.
+   * Returns whether the caller may use the group. Called on a transport thread when a stream first
+   * uses the group, so it must be thread-safe and must not block. If it throws, access is denied.
    */
   boolean allows(Caller caller, GroupId group);
 }

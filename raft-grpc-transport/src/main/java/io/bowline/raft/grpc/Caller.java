@@ -3,18 +3,22 @@ package io.bowline.raft.grpc;
 import java.util.Locale;
 
 /**
- * The other end of a stream, as its certificate or its token has proved it.
+ * The identity of the remote side of a stream, authenticated by certificate or token.
  *
- * @param name of a node its id
+ * @param role determines which services the caller may use
+ * @param name the client or operator name, or the node ID for a node
  */
 public record Caller(Role role, String name) {
-  /** The parts that a certificate can give. */
+  /** The roles that a certificate can grant. */
   public enum Role {
-    /** A member, or one to be: it may speak Raft under its id, and be a client. */
+    /** A current or future member. It may send Raft messages under its ID and act as a client. */
     NODE,
-    /** It may write and read. */
+    /** An application client. It may submit commands and queries. */
     CLIENT,
-    /** It may see and change members and leaders, and take backups; it is no client. */
+    /**
+     * An operator. It may inspect and change membership and leadership and take backups, but may
+     * not submit commands or queries.
+     */
     ADMIN
   }
 

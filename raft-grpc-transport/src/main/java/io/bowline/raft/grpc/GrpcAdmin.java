@@ -28,10 +28,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator's way to the {@link io.bowline.raft.RaftAdmin} of nodes that {@linkplain
- * GrpcTransport#serveAdmin serve it}. Requests and replies are those of {@code admin.proto}. It
- * asks the one node that is named, once, and blocks. Safe from any thread; a node takes 16 calls at
- * a time from it.
+ * A remote client for the {@link io.bowline.raft.RaftAdmin} API of nodes that {@linkplain
+ * GrpcTransport#serveAdmin serve it}. Requests and replies are defined in {@code admin.proto}. Each
+ * call blocks and goes to one node, without retries or redirects to the leader.
+ *
+ * <p>Thread-safe. A node accepts up to 16 concurrent calls from one instance.
  */
 public final class GrpcAdmin implements AutoCloseable {
   private static final MethodDescriptor<AdminRequest, AdminReply> ASK =
@@ -43,11 +44,12 @@ public final class GrpcAdmin implements AutoCloseable {
               MethodDescriptor.generateFullMethodName(RpcMethods.ADMIN, RpcMethods.ASK))
           .build();
 
-  /** Takes the replies before the last one: events, progress, the parts of a backup. */
+  /** Receives the intermediate replies of a call: events, progress reports and backup chunks. */
   @FunctionalInterface
   public interface Receiver {
     /**
-     * On the caller's thread; the next is not read before it returns. What it throws ends the call.
+     * Handles one reply on the calling thread. The next reply is read only after this method
+     * returns. If it throws, the call is cancelled.
      */
     void accept(AdminReply reply) throws IOException;
   }
@@ -55,7 +57,7 @@ public final class GrpcAdmin implements AutoCloseable {
   private final AccessControl gate;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
-  /** Each call is within it. */
+  /** Parent context of every call, so that {@link #close} can cancel them all. */
   private final Context.CancellableContext open = Context.ROOT.withCancellation();
 
   private GrpcAdmin(@Nullable Tls tls) {
@@ -63,21 +65,24 @@ public final class GrpcAdmin implements AutoCloseable {
     gate.open();
   }
 
-  /** For nodes with TLS; the certificate is one for {@code bowline://CLUSTER/admin/NAME}. */
+  /**
+   * Returns a client that uses TLS. Its certificate should name {@code
+   * bowline://CLUSTER/admin/NAME}.
+   */
   public static GrpcAdmin of(Tls tls) {
     return new GrpcAdmin(Objects.requireNonNull(tls, "tls"));
   }
 
-  /** For nodes without TLS. */
+  /** Returns a client for nodes that run without TLS. */
   public static GrpcAdmin plaintext() {
     return new GrpcAdmin(null);
   }
 
   /**
-   * The status of the node there.
+   * Fetches the status of the node at {@code address}.
    *
-   * @param group empty for all that it serves
-   * @throws IOException if it does not answer in time, or refuses; it says why
+   * @param group the group to report on, or an empty string for all groups on the node
+   * @throws IOException if the node refuses the request or does not reply in time
    */
   public HostView status(String address, String group, Duration patience) throws IOException {
     AdminReply last =
@@ -93,13 +98,13 @@ public final class GrpcAdmin implements AutoCloseable {
   }
 
   /**
-   * Asks the node there.
+   * Sends a request to one node and waits for the final reply. An event subscription has no final
+   * reply: it runs until the timeout expires, the thread is interrupted or this client is closed.
    *
-   * @param address {@code host:port}
-   * @return the last reply, a status or an outcome; events have none, and go on until the patience
-   *     is over, the thread is interrupted or this is closed
-   * @throws IOException if none came: what was asked may be done all the same
-   * @throws IllegalArgumentException if the address is none
+   * @param address the node's {@code host:port}
+   * @return the final reply, which holds a status or an outcome
+   * @throws IOException if no final reply arrives; the operation may still have taken effect
+   * @throws IllegalArgumentException if the address is malformed
    */
   public AdminReply ask(String address, AdminRequest request, Duration patience, Receiver others)
       throws IOException {
@@ -111,9 +116,10 @@ public final class GrpcAdmin implements AutoCloseable {
   }
 
   /**
-   * The same for a restore, of a node that has a {@link Restorer}.
+   * Uploads a backup to a node that has a {@link Restorer} and waits for the outcome. Fails in the
+   * same ways as {@link #ask}.
    *
-   * @param backup is read to its end, unless the node refuses before; not closed
+   * @param backup is read to the end unless the node refuses earlier; this method does not close it
    */
   public AdminReply restore(
       String address, AdminRequest request, Duration patience, InputStream backup)
@@ -149,11 +155,11 @@ public final class GrpcAdmin implements AutoCloseable {
       return exchange.on(channel, options);
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.ABORTED && channels.remove(address, channel)) {
-        channel.shutdown(); // the next call dials at once, and with the newest certificate
+        channel.shutdown(); // The next call reconnects immediately, with the latest certificate.
       }
       throw new IOException(
           GrpcChannels.wasRefused(e.getStatus())
-              ? "nobody listens there"
+              ? "connection refused"
               : gate.describe(e.getStatus(), false),
           e);
     } finally {
@@ -169,10 +175,10 @@ public final class GrpcAdmin implements AutoCloseable {
       }
       others.accept(reply);
     }
-    throw new IOException("the node has ended the call without an outcome");
+    throw new IOException("the node ended the call without an outcome");
   }
 
-  /** Ends the calls that are under way. */
+  /** Cancels the calls in progress and closes all connections. */
   @Override
   public void close() {
     open.cancel(null);

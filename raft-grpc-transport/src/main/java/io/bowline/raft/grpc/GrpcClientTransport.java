@@ -18,8 +18,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of a {@code RaftClient} to nodes over gRPC: one connection to each address, on which each
- * client has a stream. Share one among all clients of a process.
+ * Connects {@code RaftClient}s to nodes over gRPC. The transport keeps one connection per address,
+ * and each client has its own stream on it.
+ *
+ * <p>Thread-safe. Share one instance among all clients of a process.
  */
 public final class GrpcClientTransport implements ClientTransport {
   private static final int REPLY_HEADER_BYTES = 64 << 10;
@@ -70,7 +72,7 @@ public final class GrpcClientTransport implements ClientTransport {
     return builder().build();
   }
 
-  /** For nodes without TLS, with the defaults. */
+  /** Returns a transport with default limits for nodes that run without TLS. */
   public static GrpcClientTransport plaintext() {
     return builder().plaintext().build();
   }
@@ -101,7 +103,10 @@ public final class GrpcClientTransport implements ClientTransport {
       line = channels.join(address);
     } catch (ClientChannelPool.Paused paused) {
       timer.after(
-          0, () -> listener.closed(address + " is not dialled again yet: " + paused.getMessage()));
+          0,
+          () ->
+              listener.closed(
+                  "backing off before reconnecting to " + address + ": " + paused.getMessage()));
       return new Unopened();
     }
     GrpcClientConnection connection = new GrpcClientConnection(context, address, listener, line);
@@ -154,7 +159,7 @@ public final class GrpcClientTransport implements ClientTransport {
     gate.close();
   }
 
-  /** A client transport's limits; {@link #build} says everything that is wrong with them. */
+  /** Configures a client transport. {@link #build} reports all invalid settings together. */
   public static final class Builder {
     private int maxReplyBytes = 16 << 20;
     private long queueBytes = 4 << 20;
@@ -166,20 +171,23 @@ public final class GrpcClientTransport implements ClientTransport {
 
     private Builder() {}
 
-    /** For nodes without TLS: whoever is on the way reads and changes all. */
+    /** Disables TLS. Anyone on the network path can then read and modify all traffic. */
     public Builder plaintext() {
       plaintext = true;
       return this;
     }
 
-    /** For nodes with TLS: only a node of the cluster that these files name is talked to. */
+    /**
+     * Enables TLS. The transport connects only to nodes of the cluster that {@code files} names.
+     */
     public Builder tls(Tls files) {
       tls = files;
       return this;
     }
 
     /**
-     * For nodes with an {@link Authenticator}; needs TLS.
+     * Authenticates with a bearer token, for nodes that have an {@link Authenticator}. Requires
+     * TLS.
      *
      * @param current called for each new stream, and must not block. A token that is not printable
      *     ASCII fails the connection attempt and is neither sent nor logged
@@ -190,8 +198,8 @@ public final class GrpcClientTransport implements ClientTransport {
     }
 
     /**
-     * The largest reply that is taken; a larger one ends {@code Unknown}. Default 16 MiB; 1 byte to
-     * 1 GiB.
+     * Sets the maximum reply size, from 1 byte to 1 GiB. The default is 16 MiB. A request with a
+     * larger reply completes as {@code Unknown}.
      */
     public Builder maxReplyBytes(int bytes) {
       maxReplyBytes = bytes;
@@ -199,8 +207,8 @@ public final class GrpcClientTransport implements ClientTransport {
     }
 
     /**
-     * Bytes that may wait for one node before {@code send} returns false. Default 4 MiB; 1 byte to
-     * 16 GiB.
+     * Sets how many bytes a client may queue for one node before {@code send} returns false, from 1
+     * byte to 16 GiB. The default is 4 MiB.
      */
     public Builder queueBytes(long bytes) {
       queueBytes = bytes;
@@ -208,9 +216,9 @@ public final class GrpcClientTransport implements ClientTransport {
     }
 
     /**
-     * The transport.
+     * Creates the transport.
      *
-     * @throws io.bowline.raft.model.ConfigException naming every problem at once
+     * @throws io.bowline.raft.model.ConfigException if settings are invalid; it lists every problem
      */
     public GrpcClientTransport build() {
       Problems problems = new Problems("GrpcClientTransport");

@@ -32,16 +32,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The listening side: peers, clients, operators and health on one port. It knows netty, for {@code
- * io.grpc} alone cannot bind to one address of several.
+ * The gRPC server of a host, which serves peers, clients, operators and health checks on one port.
+ * It uses Netty directly because the {@code io.grpc} API cannot bind to a specific address.
  */
 final class GrpcListener {
   private static final long CLOSE_SECONDS = 5;
 
-  /** Of a connection without a stream. */
+  /** A connection that has no streams for this long is closed. */
   private static final long IDLE_SECONDS = 60;
 
-  /** Short enough that a connection behind a flood is accepted before its dialler gives up. */
+  /**
+   * Accept queue length. Short enough that a connection queued during a flood is accepted before
+   * its caller times out.
+   */
   private static final int BACKLOG = 1_024;
 
   private final Server server;
@@ -52,7 +55,9 @@ final class GrpcListener {
     this.health = health;
   }
 
-  /** Listens; throws a BindException that says what to do if it cannot. */
+  /**
+   * Starts the server. Throws a {@link BindException} that includes the remedy if binding fails.
+   */
   static GrpcListener open(HostPort listen, TransportContext context, AdminService admin)
       throws IOException {
     context.gate.requireOwn(context.local);
@@ -60,14 +65,14 @@ final class GrpcListener {
     HealthStatusManager health = new HealthStatusManager();
     Server server =
         NettyServerBuilder.forAddress(
-                resolve(listen), InsecureServerCredentials.create()) // TLS is before it
+                resolve(listen), InsecureServerCredentials.create()) // NettyAcceptor adds TLS.
             .bossEventLoopGroup(context.loops.acceptor)
             .workerEventLoopGroup(context.loops.workers)
             .channelFactory(() -> listening(context))
             .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
             .decompressorRegistry(GrpcChannels.NO_DECOMPRESSORS)
             .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
-            .directExecutor() // callbacks only hand over
+            .directExecutor() // Callbacks only enqueue work.
             .maxInboundMessageSize(InputBounds.INBOUND_BYTES)
             .permitKeepAliveTime(GrpcChannels.KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
@@ -101,7 +106,7 @@ final class GrpcListener {
     try {
       return listen.resolve();
     } catch (UnknownHostException e) {
-      throw refused(listen, "the name is unknown: give an address of this machine", e);
+      throw refused(listen, "unknown host name: give an address of this machine", e);
     }
   }
 
@@ -138,12 +143,12 @@ final class GrpcListener {
     return service.build();
   }
 
-  /** The process does not serve any more, whatever its groups do: it begins to close. */
+  /** Reports the whole process as NOT_SERVING, because shutdown has begun. */
   void leaving() {
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
   }
 
-  /** Whether only this machine can reach it. */
+  /** Returns whether the server listens only on loopback addresses. */
   boolean isLoopback() {
     return server.getListenSockets().stream()
         .allMatch(
@@ -155,7 +160,7 @@ final class GrpcListener {
     return server.getPort();
   }
 
-  /** What the health service answers for a group; {@code null}: it knows no such group. */
+  /** Sets a group's status in the health service. {@code null} removes the group. */
   void health(GroupId group, @Nullable Boolean serving) {
     if (serving == null) {
       health.clearStatus(group.value());

@@ -37,9 +37,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transport of a host over gRPC: it listens, serves peers, clients and health, and dials each
- * peer with two connections, one for control and one for entries, and one for snapshots when it
- * needs them.
+ * The gRPC transport of a host. It serves peers, clients and health checks on one port. It opens
+ * two connections to each peer, one for control messages and one for log entries, and a third when
+ * it first sends that peer a snapshot. Thread-safe.
  *
  * <pre>{@code
  * GrpcTransport transport = GrpcTransport.builder().listen("10.0.0.7:4000").tls(tls).build();
@@ -87,7 +87,7 @@ public final class GrpcTransport implements Transport {
   @Override
   public synchronized void start(LocalNode local, TransportHandler handler) throws IOException {
     if (context != null || closed) {
-      throw new IllegalStateException("a transport is started once; build another one");
+      throw new IllegalStateException("a transport can only be started once; build a new one");
     }
     GuardedLogger own = log.about(local.node(), null);
     ThrottledWarnings warnings = new ThrottledWarnings(own, timer::nanoTime);
@@ -115,18 +115,19 @@ public final class GrpcTransport implements Transport {
     } else if (gate.isPlaintext()) {
       own.warn(
           null,
-          "listens without TLS: "
-              + (open.isLoopback() ? "each user of this machine" : "whoever reaches " + address())
-              + " can read and write all data, and speak as any member; see docs/operations/security.md");
+          "listening without TLS: "
+              + (open.isLoopback() ? "any local user" : "anyone who can reach " + address())
+              + " can read and write all data and impersonate any member; see "
+              + "docs/operations/security.md");
     }
   }
 
   /**
-   * From now on operators may see and change the groups of that host over this transport, by {@link
-   * GrpcAdmin} (docs/operations/admin.md). With TLS they need a certificate of the role {@code
-   * admin}; without it anybody may.
+   * Enables the admin API, so that operators can inspect and change the host's groups with {@link
+   * GrpcAdmin} (docs/operations/admin.md). With TLS, operators need a certificate with the {@code
+   * admin} role. In plaintext mode, anyone has access.
    *
-   * @param host whose transport this is
+   * @param host the host that uses this transport
    * @throws IllegalStateException if the builder chose neither TLS nor plaintext
    */
   public void serveAdmin(RaftHost host) {
@@ -134,7 +135,10 @@ public final class GrpcTransport implements Transport {
     admin.serve(Objects.requireNonNull(host, "host"));
   }
 
-  /** The same, and they may send it a backup to make a group of. */
+  /**
+   * Like {@link #serveAdmin(RaftHost)}, and also lets operators restore a group from an uploaded
+   * backup.
+   */
   public void serveAdmin(RaftHost host, Restorer restorer) {
     requireExplicitMode();
     admin.restores.restorer = Objects.requireNonNull(restorer, "restorer");
@@ -153,7 +157,8 @@ public final class GrpcTransport implements Transport {
     if (!closed && started.groups.add(group)) {
       listening().health(group, false);
       dialled().refresh(group);
-      // Not on the caller's thread: it may hold what the handler needs in order to judge a hello.
+      // Use the timer thread: the caller may hold a lock that the handler needs to process a
+      // hello.
       started.after(0, () -> groupOpened(started, group));
     }
   }
@@ -170,7 +175,7 @@ public final class GrpcTransport implements Transport {
   public synchronized void closeGroup(GroupId group) {
     TransportContext started = started();
     if (started.groups.remove(group)) {
-      listening().health(group, false); // before its links go, so that nobody is sent here in vain
+      listening().health(group, false); // First, so that no more traffic is routed here.
       started.streams.forEach(stream -> stream.groupClosed(group));
       dialled().forget(group);
       listening().health(group, null);
@@ -266,7 +271,9 @@ public final class GrpcTransport implements Transport {
     return known;
   }
 
-  /** Once, for to ask for the machine's name may take its time. */
+  /**
+   * Computes the advertised address. Called only once, because the host name lookup can be slow.
+   */
   private String reachable(int port) {
     HostPort base = advertised == null ? listen : advertised;
     HostPort reachable = base.port() == 0 ? base.withPort(port) : base;
@@ -335,7 +342,7 @@ public final class GrpcTransport implements Transport {
     }
   }
 
-  /** The settings of a transport; {@link #build} says everything that is wrong with them. */
+  /** Configures a transport. {@link #build} reports all invalid settings together. */
   public static final class Builder {
     private static final long MOST_WAITING = 16L << 30;
 
@@ -360,9 +367,9 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Where to listen; required.
+     * Sets the address to listen on. Required.
      *
-     * @param address {@code host:port}; {@code 0.0.0.0} is every address of the machine, port 0 any
+     * @param address {@code host:port}; {@code 0.0.0.0} binds all interfaces, and port 0 picks a
      *     free port
      */
     public Builder listen(String address) {
@@ -371,9 +378,9 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Where others reach this host, if not where it listens.
+     * Sets the address at which others reach this host. Defaults to the listen address.
      *
-     * @param address {@code host:port}; port 0 is the port on which it listens
+     * @param address {@code host:port}; port 0 stands for the port that was bound
      */
     public Builder advertise(String address) {
       advertise = address;
@@ -381,43 +388,55 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Mutual TLS for peers, clients and operators. Addresses other than loopback require this or
-     * {@link #plaintext}.
+     * Enables mutual TLS for peers, clients and operators. Addresses other than loopback require
+     * this or {@link #plaintext}.
      *
-     * @param files whose certificate names this host's cluster and node
+     * @param files credentials whose certificate names this host's cluster and node ID
      */
     public Builder tls(Tls files) {
       tls = files;
       return this;
     }
 
-    /** No TLS: whoever reaches the port may read and write all data, and speak as any member. */
+    /**
+     * Disables TLS. Anyone who can reach the port can then read and write all data and impersonate
+     * any member.
+     */
     public Builder plaintext() {
       plaintext = true;
       return this;
     }
 
-    /** Default: {@link TransportBudget#defaults}. */
+    /**
+     * Sets the resource limits for incoming connections. The default is {@link
+     * TransportBudget#defaults}.
+     */
     public Builder budget(TransportBudget ofClients) {
       budget = ofClients;
       return this;
     }
 
-    /** With TLS: clients may bring a token in place of a certificate. Peers never may. */
+    /**
+     * Lets clients authenticate with a token instead of a certificate. Peers always need a
+     * certificate. Requires TLS.
+     */
     public Builder authenticator(Authenticator ofTokens) {
       authenticator = ofTokens;
       return this;
     }
 
-    /** With TLS; default: {@link Authorizer#ALL_GROUPS}. */
+    /**
+     * Restricts which callers may use which groups. Requires TLS. The default is {@link
+     * Authorizer#ALL_GROUPS}.
+     */
     public Builder authorizer(Authorizer ofGroups) {
       authorizer = ofGroups;
       return this;
     }
 
     /**
-     * How many bytes may wait for one peer before more is dropped; defaults: 256 KiB of control
-     * messages, 16 MiB of entries; 1 byte to 16 GiB each.
+     * Sets the size of each peer's send queues, from 1 byte to 16 GiB each. Messages that do not
+     * fit are dropped. The defaults are 256 KiB for control messages and 16 MiB for entries.
      */
     public Builder peerQueueBytes(long control, long entries) {
       controlBytes = control;
@@ -426,21 +445,22 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * The transport, not started.
+     * Creates the transport without starting it.
      *
-     * @throws io.bowline.raft.model.ConfigException naming every problem at once
+     * @throws io.bowline.raft.model.ConfigException if settings are invalid; it lists every problem
      */
     public GrpcTransport build() {
       Problems problems = new Problems("GrpcTransport");
       problems.given("listen", listen, "give the address to listen on, such as 10.0.0.7:4000");
       HostPort own = HostPort.parse("listen", listen, problems);
       HostPort advertised = HostPort.parse("advertise", advertise, problems);
-      problems.within("peerQueueBytes of control", controlBytes, 1, MOST_WAITING);
-      problems.within("peerQueueBytes of entries", entriesBytes, 1, MOST_WAITING);
+      problems.within("peerQueueBytes.control", controlBytes, 1, MOST_WAITING);
+      problems.within("peerQueueBytes.entries", entriesBytes, 1, MOST_WAITING);
       problems.unless(
           tls != null || (authenticator == null && authorizer == null),
-          "tls=null, and an authenticator or an authorizer is set: without TLS anybody may speak as a member, so set tls");
-      problems.given("budget", budget, "give TransportBudget.defaults()");
+          "tls=null, but an authenticator or authorizer is set: without TLS anyone "
+              + "can impersonate a member, so set tls");
+      problems.given("budget", budget, "use TransportBudget.defaults()");
       AccessControl.rejectConflictingModes(Tls.contextOrNull(tls), plaintext, problems);
       boolean loopbackOnly = tls == null && !plaintext;
       if (loopbackOnly) {

@@ -5,17 +5,18 @@ import io.bowline.raft.model.GroupSettings;
 import java.io.InputStream;
 
 /**
- * Makes a group of a backup that an operator sends: only the program knows its directory, codecs
- * and state machine (docs/operations/recover.md).
+ * Creates a group from a backup that an operator uploads. The application implements this, because
+ * only it knows the data directory, codecs and state machine (docs/operations/recover.md).
  */
 @FunctionalInterface
 public interface Restorer {
   /**
-   * Calls {@code Restoration.restore} and resumes the group. On a thread of its own, one at a time;
-   * it may block. What it throws is told to the operator as the refusal.
+   * Restores the group, by calling {@code Restoration.restore} and then resuming it. Restores run
+   * one at a time on a dedicated thread and may block. An exception is reported to the operator as
+   * the reason for refusal.
    *
-   * @param group not open on this host
-   * @param backup throws an IOException if the operator goes before its end
+   * @param group the group to create; it is not open on this host
+   * @param backup the uploaded data; reads throw an IOException if the operator disconnects early
    */
   void restore(GroupId group, GroupSettings settings, InputStream backup) throws Exception;
 }

@@ -22,22 +22,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answers of all nodes that could be found at one time: of those that were named, and of the
- * members that these name.
+ * A cluster-wide status report: the responses of the queried nodes and of the other members that
+ * they list. Immutable.
  */
 public record Survey(List<Answer> answers) {
   /**
-   * One node's.
+   * The result of querying one node.
    *
-   * @param host null if it gave none
-   * @param failure why not; else empty
-   * @param clockAheadMillis how far its clock is ahead of this machine's at least; below 0 if it is
-   *     behind
+   * @param host the node's status, or null if the query failed
+   * @param failure the error message, or an empty string on success
+   * @param clockAheadMillis the smallest offset of the node's clock from the local clock that fits
+   *     the response; positive if it is ahead, negative if it is behind
    */
   public record Answer(
       String address, @Nullable HostView host, String failure, long clockAheadMillis) {}
 
-  /** One node's picture of one group. */
+  /** The status of one group as reported by one node. */
   public record Seen(String address, HostView host, GroupView group) {}
 
   /** Copies the list. */
@@ -46,9 +46,10 @@ public record Survey(List<Answer> answers) {
   }
 
   /**
-   * Asks them side by side; blocks for twice the patience at most.
+   * Queries the given nodes in parallel, then any other members that they list. Blocks for at most
+   * twice the timeout.
    *
-   * @param group empty for all
+   * @param group the group to report on, or an empty string for all groups
    */
   public static Survey of(
       GrpcAdmin admin, Collection<String> addresses, String group, Duration patience) {
@@ -68,7 +69,7 @@ public record Survey(List<Answer> answers) {
             .toList());
   }
 
-  /** The same without looking for others. */
+  /** Like {@link #of}, but queries only the given addresses. */
   public static Survey only(
       GrpcAdmin admin, Collection<String> addresses, String group, Duration patience) {
     ExecutorService threads = Executors.newCachedThreadPool();
@@ -98,14 +99,14 @@ public record Survey(List<Answer> answers) {
     }
   }
 
-  /** Those that have answered. */
+  /** Returns the status of each node that responded. */
   public List<HostView> hosts() {
     return answers.stream().map(Answer::host).filter(Objects::nonNull).toList();
   }
 
   /**
-   * The pictures of each group by its id; its leader's comes first, else that of the highest term
-   * and commit index.
+   * Returns the nodes' reports by group ID. Each list starts with the leader's report, if any, and
+   * is otherwise ordered by descending term and commit index.
    */
   public Map<String, List<Seen>> groups() {
     Map<String, List<Seen>> groups = new TreeMap<>();

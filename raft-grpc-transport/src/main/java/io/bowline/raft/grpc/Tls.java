@@ -7,12 +7,13 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Mutual TLS 1.3 from PEM files, for {@link GrpcTransport} and {@link GrpcClientTransport}; see
- * docs/operations/security.md. A certificate names its holder by the alternative name {@code
- * bowline://CLUSTER/ROLE/NAME}, with the role {@code node}, {@code client} or {@code admin}.
+ * Mutual TLS 1.3 credentials from PEM files, for {@link GrpcTransport} and {@link
+ * GrpcClientTransport}; see docs/operations/security.md. A certificate identifies its holder by the
+ * subject alternative name {@code bowline://CLUSTER/ROLE/NAME}, where the role is {@code node},
+ * {@code client} or {@code admin}.
  *
- * <p>While a transport uses it, the files are read again each second. New ones count for new
- * connections, and those that are open stay until their certificate expires. New files are logged
+ * <p>While a transport uses this object, the files are reloaded every second. Changes apply to new
+ * connections; existing connections stay open until their certificate expires. New files are logged
  * and ignored if they do not match each other, name another identity, or would replace a valid
  * chain with one that fails validation against the CA file. An invalid chain at startup is logged
  * but still used.
@@ -29,22 +30,22 @@ public final class Tls {
   }
 
   /**
-   * Of a node, or of a client with a certificate.
+   * Loads the credentials of a node, client or operator that has its own certificate.
    *
-   * @param certificate its own, and behind it those that lead to an authority
-   * @param key PKCS #8, not encrypted: EC, RSA or Ed25519
-   * @param authorities whose certificates are believed; one or more
-   * @throws io.bowline.raft.model.ConfigException naming all that is wrong with the files
+   * @param certificate the leaf certificate, followed by any intermediate certificates
+   * @param key an unencrypted PKCS #8 private key: EC, RSA or Ed25519
+   * @param authorities one or more trusted CA certificates
+   * @throws io.bowline.raft.model.ConfigException if the files are invalid; it lists every problem
    */
   public static Tls of(Path certificate, Path key, Path authorities) {
     return new Tls(TlsContext.of(certificate, key, authorities, LOG));
   }
 
   /**
-   * Of a client that is known by a token.
+   * Loads only the trusted CAs, for a client that authenticates with a token.
    *
-   * @param cluster whose nodes it talks to
-   * @throws io.bowline.raft.model.ConfigException if the file holds no certificate
+   * @param cluster the cluster that the nodes' certificates must name
+   * @throws io.bowline.raft.model.ConfigException if the file contains no certificate
    */
   public static Tls trusting(ClusterId cluster, Path authorities) {
     return new Tls(TlsContext.trusting(cluster, authorities, LOG));

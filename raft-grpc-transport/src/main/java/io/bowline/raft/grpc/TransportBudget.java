@@ -3,21 +3,22 @@ package io.bowline.raft.grpc;
 import io.bowline.raft.model.Problems;
 
 /**
- * The most that all clients of a host may hold together (docs/operations/security.md). Peers and
- * operators have as much again, which no client can take.
+ * Limits on the resources that all clients of a host may use together
+ * (docs/operations/security.md). Peers and operators have a separate budget of the same size, which
+ * clients cannot consume.
  *
- * @param connections 4 to 1,000,000; never more than a quarter of the descriptors that this process
- *     may have; one address has a quarter of them
- * @param streams one for each {@code RaftClient}, 16 to 10,000,000; one address has three quarters
- *     of them
- * @param requests not answered, shared evenly among the streams that have some; a stream that has
- *     its share is not read. Keep it below {@code maxPendingProposals}, for to refuse costs more
- *     than to wait
- * @param bytes received and not handed on, 65 MiB to 1 TiB: the largest message must fit. Answers
- *     that are not sent may take half as much
+ * @param connections maximum open connections, 4 to 1,000,000, capped at a quarter of the process's
+ *     file descriptor limit. One remote address may use a quarter of them
+ * @param streams maximum open streams (one per {@code RaftClient}), 16 to 10,000,000. One remote
+ *     address may use three quarters of them
+ * @param requests maximum unanswered requests, 16 to 16,777,216, shared evenly among the active
+ *     streams. Reading pauses on a stream that has reached its share. Keep this below {@code
+ *     maxPendingProposals}, because refusing a request costs more than delaying it
+ * @param bytes maximum bytes received but not yet delivered to the host, 65 MiB to 1 TiB, so that
+ *     the largest message fits. Unsent replies are limited to half this amount
  */
 public record TransportBudget(int connections, int streams, int requests, long bytes) {
-  /** Throws a {@link io.bowline.raft.model.ConfigException} that names every problem at once. */
+  /** Throws a {@link io.bowline.raft.model.ConfigException} that lists every value out of range. */
   public TransportBudget {
     Problems problems = new Problems("TransportBudget");
     problems.within("connections", connections, 4, 1_000_000);
@@ -27,7 +28,7 @@ public record TransportBudget(int connections, int streams, int requests, long b
     problems.throwIfAny();
   }
 
-  /** 4,096 connections, 16,384 streams, 32,768 requests, 96 MiB. */
+  /** Returns a budget of 4,096 connections, 16,384 streams, 32,768 requests and 96 MiB. */
   public static TransportBudget defaults() {
     return new TransportBudget(4_096, 16_384, 32_768, 96L << 20);
   }

@@ -2,10 +2,7 @@ package io.bowline.raft.micrometer;
 
 import java.util.Map;
 
-/**
- * One line for each figure, which a scrape shows as its help; a test holds
- * docs/operations/metrics.md to them.
- */
+/** The help text of each metric. A test checks that docs/operations/metrics.md matches. */
 final class MetricDescriptions {
   static final Map<String, String> BY_NAME =
       Map.ofEntries(

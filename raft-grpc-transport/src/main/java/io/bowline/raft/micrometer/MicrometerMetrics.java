@@ -19,12 +19,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 
 /**
- * Binds a host's figures to Micrometer, which must be on the class path: {@code
- * RaftHost.builder().metrics(new MicrometerMetrics(registry))}. Names and tags are those of
- * docs/operations/metrics.md; safe from any thread.
+ * Publishes a host's metrics to Micrometer, which must be on the class path: {@code
+ * RaftHost.builder().metrics(new MicrometerMetrics(registry))}. See docs/operations/metrics.md for
+ * names and tags. Thread-safe.
  */
 public final class MicrometerMetrics implements RaftMetrics {
-  /** Few and fixed, for each is a time series of each timer of each node: 100 µs to 100 s. */
+  /**
+   * Histogram buckets from 100 µs to 100 s. There are few, because each adds a time series per
+   * timer and node.
+   */
   private static final Duration[] BUCKETS =
       LongStream.of(
               100,
@@ -51,7 +54,7 @@ public final class MicrometerMetrics implements RaftMetrics {
   private final MeterRegistry registry;
   private final Map<Node, Meters> nodes = new HashMap<>();
 
-  /** Into that registry. */
+  /** Creates a binder that registers its meters in {@code registry}. */
   public MicrometerMetrics(MeterRegistry registry) {
     this.registry = registry;
   }
@@ -59,8 +62,8 @@ public final class MicrometerMetrics implements RaftMetrics {
   /**
    * {@inheritDoc}
    *
-   * <p>A group that is opened again begins with new meters: those of its life before are removed,
-   * for a registry keeps the first gauge of a name, whatever became of what it looked at.
+   * <p>Reopening a group removes its previous meters. Otherwise the registry would keep the first
+   * gauge with each name and report stale values.
    */
   @Override
   public synchronized Sink node(GroupId group, NodeId node) {
@@ -81,8 +84,8 @@ public final class MicrometerMetrics implements RaftMetrics {
   }
 
   /**
-   * One node's meters, each registered when it is first used: by builders, for the registry's own
-   * methods for {@code Tags} are missing in older versions.
+   * One node's meters, each registered on first use. Uses the meter builders, because older
+   * Micrometer versions lack the registry overloads for {@code Tags}.
    */
   private static final class Meters implements Sink {
     private record PeerGauge(String name, NodeId peer) {}
@@ -177,7 +180,7 @@ public final class MicrometerMetrics implements RaftMetrics {
     private <M extends Meter> M keep(M meter) {
       registered.add(meter);
       if (closed) {
-        registry.remove(meter); // it was closed while this was made
+        registry.remove(meter); // The sink was closed during registration.
       }
       return meter;
     }

@@ -1,7 +1,7 @@
 /**
- * A host's figures in a Micrometer registry. The only package that needs Micrometer, which is
- * optional: add {@code io.micrometer:micrometer-core} to your own dependencies. It needs nothing of
- * gRPC. It has one class, {@code MicrometerMetrics}.
+ * Publishes a host's metrics to a Micrometer registry through {@code MicrometerMetrics}. Micrometer
+ * is optional, so add {@code io.micrometer:micrometer-core} to your own dependencies. This package
+ * does not need gRPC.
  */
 @NullMarked
 package io.bowline.raft.micrometer;

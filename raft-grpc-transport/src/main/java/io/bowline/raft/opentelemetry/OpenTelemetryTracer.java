@@ -18,16 +18,20 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the spans {@code bowline.submit} (the caller's), {@code bowline.propose} (the leader's, one
- * for each attempt) and below that {@code bowline.fsync}, {@code bowline.replicate} and {@code
- * bowline.apply}. The SDK's sampler decides at the first one. Safe from any thread.
+ * Traces commands with OpenTelemetry. The caller records a {@code bowline.submit} span. For each
+ * attempt, the leader records {@code bowline.propose} with the children {@code bowline.fsync},
+ * {@code bowline.replicate} and {@code bowline.apply}. The SDK's sampler decides at the submit
+ * span. Thread-safe.
  */
 public final class OpenTelemetryTracer implements Tracer {
   private static final int HEX_DIGITS = 16;
 
   private final io.opentelemetry.api.trace.Tracer spans;
 
-  /** Into that SDK; for {@code RaftHost.Builder.tracer} and {@code RaftClientBuilder.tracer}. */
+  /**
+   * Creates a tracer to pass to {@code RaftHost.Builder.tracer} or {@code
+   * RaftClientBuilder.tracer}.
+   */
   public OpenTelemetryTracer(OpenTelemetry telemetry) {
     this.spans = telemetry.getTracer("io.bowline.raft");
   }

@@ -1,7 +1,6 @@
 /**
- * Traces of commands for OpenTelemetry, which is an optional dependency: only this package needs
- * it. Uses {@code model} only. Called on callers' and nodes' threads. Begin with {@code
- * OpenTelemetryTracer}.
+ * Traces commands through {@code OpenTelemetryTracer}, which runs on caller and node threads.
+ * OpenTelemetry is an optional dependency that only this package needs.
  */
 @NullMarked
 package io.bowline.raft.opentelemetry;

@@ -29,9 +29,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that nobody has dialled before becomes a member, over real connections. */
+/** Tests adding a previously unknown node to a group over real connections. */
 class AddedNodeTest {
-  /** Counts. */
+  /** Counts applied commands. */
   private static final class Counter implements StateMachine<String, Long> {
     final AtomicLong count = new AtomicLong();
 
@@ -75,7 +75,9 @@ class AddedNodeTest {
         .directory(directory.resolve(host.node().value()));
   }
 
-  /** It asks nothing while the group changes, and the only node that it was given goes. */
+  /**
+   * The client sends nothing during the membership change, and its only configured node shuts down.
+   */
   @Test
   void anIdleClientHearsOfIt() throws Exception {
     RaftHost first = host("n1");

@@ -43,8 +43,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Operators over TLS: who may, and what they see. Each command and each refusal is in the tour of
- * the tools.
+ * Tests authorization, status and restore in the admin API over TLS. The CLI tests cover the
+ * individual commands.
  */
 class AdminTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -224,8 +224,7 @@ class AdminTest {
             () ->
                 assertThat(got)
                     .containsExactly(
-                        Arrays.hashCode(large),
-                        "the operator's stream has ended before the backup"));
+                        Arrays.hashCode(large), "the upload ended before the backup was complete"));
   }
 
   @Test

@@ -14,7 +14,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.Arrays;
 import java.util.List;
 
-/** The arrows that leave this module: what ships is held, not what tests it. */
+/** Checks the dependency rules of this module's production code. */
 @AnalyzeClasses(packages = "io.bowline.raft", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
   private static final String RAFT = "io.bowline.raft";
@@ -45,7 +45,9 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage(RAFT + ".grpc..", "io.grpc..", "com.google..");
 
-  /** So that an embedder may put another netty beside it. */
+  /**
+   * Confines Netty to a few classes, so that an application can use a different Netty alongside.
+   */
   @ArchTest
   static final ArchRule fewClassesKnowNetty =
       noClasses()
@@ -59,7 +61,7 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAPackage("io.grpc.netty..");
 
-  /** Micrometer is optional: a process without it misses this package and nothing else. */
+  /** Micrometer is optional, so only its own package may depend on it. */
   @ArchTest
   static final ArchRule onePackageNeedsMicrometer =
       noClasses()
@@ -71,7 +73,7 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("io.micrometer..", RAFT + ".micrometer");
 
-  /** And so is OpenTelemetry. */
+  /** OpenTelemetry is optional, so only its own package may depend on it. */
   @ArchTest
   static final ArchRule onePackageNeedsOpenTelemetry =
       noClasses()
@@ -81,7 +83,7 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("io.opentelemetry..", RAFT + ".opentelemetry");
 
-  /** The figures of a host with another transport can be bound without gRPC on the class path. */
+  /** A host with another transport can publish metrics without gRPC on the class path. */
   @ArchTest
   static final ArchRule theBinderNeedsNoGrpc =
       classes()

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A backup of a group that serves, and the group that is made of it. */
+/** Tests backing up a running group and restoring a new group from the backup. */
 class BackupTest {
   private static final GroupId GROUP = GroupId.of("counts");
   private static final long STATE_BYTES = 2 << 20;
@@ -160,7 +160,7 @@ class BackupTest {
     }
   }
 
-  /** Does that at its third write. */
+  /** Returns a stream that runs the given action on its third write. */
   private static OutputStream sink(Runnable trouble) {
     return new ByteArrayOutputStream() {
       private int writes;
@@ -214,7 +214,7 @@ class BackupTest {
       assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
     }
     assertThat(directory.resolve("old/snapshots").toFile().list())
-        .as("the stalled one holds none")
+        .as("the stalled backup does not pin a snapshot")
         .hasSize(2);
     never.complete("");
   }

@@ -19,10 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A group with TLS changes its authority, as docs/operations/security.md says, while a client
- * writes.
- */
+/** Rotates a group's CA while a client writes, following docs/operations/security.md. */
 class CaRotationTest {
   @TempDir Path directory;
   private final Map<String, Held> files = new LinkedHashMap<>();
@@ -32,7 +29,7 @@ class CaRotationTest {
     return "bowline://test/" + (holder.equals("shop") ? "client/" : "node/") + holder;
   }
 
-  /** Makes a change to all files, and waits until each holder has taken it. */
+  /** Applies a change to the TLS files and waits until every node and client has reloaded them. */
   private void change(Executable ofAll) throws Throwable {
     List<Object> before = holders.values().stream().<Object>map(Tls::context).toList();
     ofAll.execute();
@@ -92,7 +89,7 @@ class CaRotationTest {
     return count;
   }
 
-  /** Over new connections. */
+  /** Runs a query over new connections. */
   private static Outcome<Long> read(ThreeNodeCluster group, Tls tls, int seconds) {
     try (GrpcClientTransport transport = GrpcClientTransport.builder().tls(tls).build();
         RaftClient<String, Long> client =

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
-/** What the transports of this process warn of, or another class, while it is open. */
+/**
+ * Captures a logger's warnings until closed. The default logger is that of {@link GrpcTransport}.
+ */
 public final class CapturedWarnings extends AppenderBase<ILoggingEvent> implements AutoCloseable {
   private final Logger logger;
   private final List<String> lines = new CopyOnWriteArrayList<>();
@@ -30,7 +32,7 @@ public final class CapturedWarnings extends AppenderBase<ILoggingEvent> implemen
     }
   }
 
-  /** Those that hold all of the words. */
+  /** Returns the warnings that contain all of the given fragments. */
   public List<String> of(String... words) {
     return lines.stream().filter(line -> List.of(words).stream().allMatch(line::contains)).toList();
   }

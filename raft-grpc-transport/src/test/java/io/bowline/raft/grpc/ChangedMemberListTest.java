@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members are opened with lists that are not their stored membership. */
+/** Tests restarting nodes with member lists that differ from their stored membership. */
 class ChangedMemberListTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final Member STRANGER = Member.voter(NodeId.of("n9"), "127.0.0.1:1");
@@ -41,7 +41,7 @@ class ChangedMemberListTest {
     warnings.close();
   }
 
-  /** On any free port. */
+  /** Opens a host on a free port. */
   private RaftHost host(String id) throws RaftException {
     RaftHost host =
         RaftHost.builder()
@@ -53,7 +53,7 @@ class ChangedMemberListTest {
     return host;
   }
 
-  /** The same node under another port. */
+  /** Restarts the host on a different port. */
   private RaftHost moved(RaftHost before) throws RaftException {
     RaftHost now = host(before.node().value());
     before.close();

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The connections of many clients over one transport. */
+/** Tests how the clients of one transport share connections. */
 class ClientChannelPoolTest {
   private final GrpcClientTransport clients = GrpcClientTransport.plaintext();
 
@@ -32,7 +32,7 @@ class ClientChannelPoolTest {
     clients.close();
   }
 
-  /** Takes connections and counts them; keeps each in silence, or hangs up at once. */
+  /** A server that records its connections and either ignores them or closes them immediately. */
   private static final class Deaf implements AutoCloseable {
     private final ServerSocket socket =
         new ServerSocket(0, 1_000, InetAddress.getLoopbackAddress());
@@ -52,7 +52,7 @@ class ClientChannelPoolTest {
           }
         }
       } catch (IOException closed) {
-        // the test is over
+        // The test has closed the server socket.
       }
     }
 
@@ -172,7 +172,8 @@ class ClientChannelPoolTest {
 
       assertThat(grpcs).isEmpty();
       assertThat(ours.of("a name does not resolve", "nowhere.invalid:4000")).hasSize(1);
-      Logger.getLogger("io.grpc.internal.ManagedChannelImpl").warning("of somebody else's channel");
+      Logger.getLogger("io.grpc.internal.ManagedChannelImpl")
+          .warning("warning from an unrelated channel");
       assertThat(grpcs).hasSize(1);
     } finally {
       AddressResolverProvider.system = system;

@@ -31,7 +31,7 @@ class ClientConnectionTest {
   private TestHost node;
   private GrpcClientTransport clients;
 
-  /** What a connection told. */
+  /** Records the callbacks of a connection. */
   static final class Told implements ClientTransport.Listener {
     final Queue<ClientReply> replies = new ConcurrentLinkedQueue<>();
     final Queue<String> closed = new ConcurrentLinkedQueue<>();
@@ -250,7 +250,7 @@ class ClientConnectionTest {
         .satisfies(
             r ->
                 assertThat(((ClientReply.Unknown) r).reason())
-                    .contains("done at index 7")
+                    .contains("completed at index 7")
                     .contains("limit of 1000"));
   }
 
@@ -278,7 +278,7 @@ class ClientConnectionTest {
     await().until(() -> connection.send(List.of(command(0, 1))));
   }
 
-  /** Sends until it is refused; how many were taken. */
+  /** Sends requests until the queue is full. Returns how many were accepted. */
   private static long fill(ClientTransport.Connection connection, AtomicLong sent) {
     long before = sent.get();
     while (connection.send(List.of(command(sent.get() + 1, 1000)))) {
@@ -297,7 +297,7 @@ class ClientConnectionTest {
       await().until(() -> told.opened);
       cable.holdAfter(1 << 20);
 
-      // 4,000 answers of 64 KiB would be 256 MiB: of these the node keeps 16 MiB and some.
+      // 4,000 replies of 64 KiB would take 256 MiB. The node queues only a little over 16 MiB.
       for (long id = 1; id <= 4_000; id++) {
         connection.send(List.of(command(id, 1)));
       }

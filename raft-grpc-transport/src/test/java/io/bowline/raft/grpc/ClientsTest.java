@@ -22,7 +22,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that are many, or that ask where they cannot be served. */
+/**
+ * Tests large numbers of clients, and clients that use a wrong group, a bad address or a halted
+ * node.
+ */
 class ClientsTest {
   @TempDir Path directory;
   private ThreeNodeCluster group;

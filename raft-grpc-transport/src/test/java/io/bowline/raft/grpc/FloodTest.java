@@ -42,8 +42,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Each bound of a listener, reached from another address than that of a client who must still be
- * served. What they cost under load is measured by {@code bench strangers}.
+ * Exceeds each of the server's limits from one loopback address, then checks that a client at
+ * another address is still served. {@code bench strangers} measures the cost under load.
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: binds to 127.0.0.66")
 @Tag("slow")
@@ -121,7 +121,8 @@ class FloodTest {
       last = stranger();
     }
 
-    awaitWarning("refused a connection", "too many from its address", STRANGER);
+    awaitWarning(
+        "refused a connection", "too many incomplete handshakes from this address", STRANGER);
     assertThat(first.isClosedWithin(Duration.ofSeconds(9))).isTrue();
     assertThat(last.isClosedWithin(Duration.ofSeconds(9))).isTrue();
     assertThat(warnings.of("no hello within 5 s")).hasSize(1);
@@ -138,7 +139,7 @@ class FloodTest {
 
     assertThat(flood.isClosedWithin(SOON)).isTrue();
     assertThat(stranger().isClosedWithin(SOON)).isTrue();
-    awaitWarning("96 streams without a hello", "barred");
+    awaitWarning("96 streams without a hello", "banned");
     await().until(() -> node.transport.admission().clients.streams() == 0);
   }
 
@@ -149,7 +150,7 @@ class FloodTest {
       flood.client();
     }
 
-    awaitWarning("the budget of streams");
+    awaitWarning("stream limit reached");
     assertThat(node.transport.admission().clients.streams()).isEqualTo(1_536);
   }
 
@@ -188,7 +189,7 @@ class FloodTest {
       connection.send(large);
       while (told.replies.poll() == null && told.closed.isEmpty()) {
         LockSupport.parkNanos(20_000);
-      } // at full speed: the bucket fills with time
+      } // Poll quickly, because the token bucket refills over time.
     }
 
     assertThat(told.closed).isEmpty();
@@ -210,7 +211,7 @@ class FloodTest {
       flood.send(flood.client(), batch.build());
     }
 
-    awaitWarning("more openings of sessions", "barred");
+    awaitWarning("too many open-session requests", "banned");
     await().until(() -> node.transport.admission().clients.streams() == 0);
   }
 
@@ -222,7 +223,7 @@ class FloodTest {
       flood.frame(RawHttp2Connection.SETTINGS, 0, 0, new byte[0]);
     }
 
-    awaitWarning("frames that carry nothing");
+    awaitWarning("frames without payload");
   }
 
   @Test
@@ -233,10 +234,10 @@ class FloodTest {
       flood.frame(3, 0, flood.open(REQUESTS), new byte[] {0, 0, 0, 8});
     }
 
-    awaitWarning("frames that carry nothing");
+    awaitWarning("frames without payload");
   }
 
-  /** Of a message of 60 MiB so many frames. */
+  /** Sends the first {@code frames} frames of a 60 MiB message. */
   private static void begin(RawHttp2Connection on, int stream, int frames) {
     on.frame(
         FrameRateLimiter.DATA,
@@ -270,13 +271,12 @@ class FloodTest {
         .atMost(Duration.ofSeconds(30))
         .failFast(() -> pool.receivedBytes() > 67 << 20)
         .until(() -> pool.receivedBytes() == 0);
-    awaitWarning("neither ends a message nor reads");
+    awaitWarning("neither completing messages nor reading replies");
     sent.get(20, TimeUnit.SECONDS);
   }
 
   /**
-   * They arrive in pieces, side by side: were all that have their share left unread, none would
-   * ever be whole.
+   * The messages arrive interleaved. If every connection paused at its share, none would complete.
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 40})
@@ -296,7 +296,7 @@ class FloodTest {
         List.of(
             new ClientRequest.Query(1, TestHost.GROUP, 1_000_000, Payload.of(new byte[4 << 20])));
     ResourcePool pool = node.transport.admission().clients;
-    pool.addReceived(64 << 20); // as if others held all but one MiB
+    pool.addReceived(64 << 20); // Simulate other connections holding all but 1 MiB.
 
     streams.forEach(stream -> stream.send(large));
 
@@ -318,7 +318,7 @@ class FloodTest {
     }
 
     awaitWarning("gRPC", "exceeds maximum size");
-    awaitWarning("too many messages that cannot be read");
+    awaitWarning("too many malformed messages");
   }
 
   @Test
@@ -330,7 +330,7 @@ class FloodTest {
       flood.frame(FrameRateLimiter.DATA, 1, stream, new byte[0]);
     }
 
-    awaitWarning("there are 1024 watches");
+    awaitWarning("limit of 1024 health watches");
   }
 
   @Test
@@ -352,7 +352,7 @@ class FloodTest {
               i, new GroupWord.Hello(GroupId.of("g" + i), i, TestHost.directory("n9", 1))));
     }
 
-    awaitWarning("groups that are not served here", "barred");
+    awaitWarning("groups that are not served here", "banned");
   }
 
   private static void send(RawHttp2Connection on, int stream, Packet packet) {
@@ -370,7 +370,9 @@ class FloodTest {
     connect(new Told()).send(queries(1));
 
     await().until(() -> node.requests.get() == taken + 1);
-    assertThat(taken).as("each has had the share of its time").isLessThan(5_000);
+    assertThat(taken)
+        .as("each stream is limited to its share at the time it connected")
+        .isLessThan(5_000);
     node.answerHeld();
     await().until(() -> shouters.stream().allMatch(told -> told.replies.size() == 5_000));
     await().until(() -> node.transport.admission().clients.receivedBytes() == 0);

@@ -62,7 +62,7 @@ class HostDirectoriesTest {
     return IntStream.range(0, 12).mapToObj(number -> GroupId.of(name + number)).toList();
   }
 
-  /** Replies with the index. */
+  /** Replies to each command with its log index. */
   private static final class Indexes implements StateMachine<String, Long> {
     @Override
     public void apply(CommittedBatch<String, Long> batch) {
@@ -77,7 +77,7 @@ class HostDirectoriesTest {
     }
   }
 
-  /** The directory "bad" of n1 does what the test wants before each force of its log. */
+  /** Runs a test hook before each fsync in n1's "bad" directory. */
   private final class BentDisk extends ForwardingDisk {
     BentDisk() {
       super(new FileDisk());
@@ -168,7 +168,7 @@ class HostDirectoriesTest {
     hosts.parallelStream().forEach(RaftHost::close);
   }
 
-  @SuppressWarnings("unchecked") // all are made by describe
+  @SuppressWarnings("unchecked") // describe() creates every group with these types.
   private Optional<RaftNode<String, Long>> leader(GroupId group) {
     return hosts.stream()
         .map(host -> (RaftNode<String, Long>) host.groups().get(group))
@@ -216,7 +216,7 @@ class HostDirectoriesTest {
     write(GOOD);
   }
 
-  /** More groups wait for it than the log stage has threads. */
+  /** More groups are blocked on the hung directory than the log stage has threads. */
   @Test
   void aDirectoryThatHangsHoldsUpNoOther() throws ClassNotFoundException {
     CompletableFuture<String> released = new CompletableFuture<>();
@@ -224,7 +224,7 @@ class HostDirectoriesTest {
     try (CapturedWarnings warnings =
         new CapturedWarnings(Class.forName("io.bowline.raft.runtime.observe.NodeObserver"))) {
       RaftHost first = hosts.get(0);
-      // n1 cannot write the ballot of the next term, and so answers no heartbeat
+      // n1 cannot persist the new term and vote, so it stops answering heartbeats.
       BAD.stream()
           .map(this::leader)
           .flatMap(Optional::stream)

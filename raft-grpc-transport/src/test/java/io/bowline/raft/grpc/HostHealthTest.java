@@ -26,11 +26,11 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the health service says of a process, while its groups come and go. */
+/** Tests the process-wide health status from startup to shutdown. */
 class HostHealthTest {
   private static final GroupId GROUP = GroupId.of("slow");
 
-  /** Does not come back from its first command. */
+  /** Blocks on its first command until released. */
   private static final class Stuck implements StateMachine<String, Long> {
     private final CountDownLatch reached = new CountDownLatch(1);
     private final CountDownLatch released = new CountDownLatch(1);
@@ -71,7 +71,7 @@ class HostHealthTest {
             .build();
     Thread closing = new Thread(() -> host.close(Duration.ofSeconds(30)), "closing");
     try {
-      assertThat(status(channel)).as("before it has any group").isEqualTo(ServingStatus.SERVING);
+      assertThat(status(channel)).as("before any group is open").isEqualTo(ServingStatus.SERVING);
       RaftNode<String, Long> node =
           host.group(GROUP, stuck)
               .commands(Codec.utf8())
@@ -85,7 +85,7 @@ class HostHealthTest {
       closing.start();
 
       await().until(() -> status(channel) == ServingStatus.NOT_SERVING);
-      assertThat(closing.isAlive()).as("it waits for the state machine").isTrue();
+      assertThat(closing.isAlive()).as("close() waits for the state machine").isTrue();
     } finally {
       stuck.released.countDown();
       closing.join();

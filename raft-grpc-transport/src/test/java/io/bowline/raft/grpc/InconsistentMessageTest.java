@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each number of such a message may be; together they say what nobody can mean. */
+/** Tests messages whose fields are each in range but contradict one another. */
 class InconsistentMessageTest {
   private static final NodeId N1 = NodeId.of("n1");
 
@@ -24,7 +24,7 @@ class InconsistentMessageTest {
   private TestHost n1;
   private TestHost n2;
 
-  static Stream<Message> questions() {
+  static Stream<Message> inconsistentRequests() {
     return Stream.of(
         new Message.PreVote(N1, 1, new EntryId(5, 3)),
         new Message.RequestVote(N1, 4, new EntryId(0, 3), false),
@@ -52,14 +52,14 @@ class InconsistentMessageTest {
   }
 
   @ParameterizedTest
-  @MethodSource("questions")
+  @MethodSource("inconsistentRequests")
   void aQuestionThatNobodyCanMeanEndsItsStream(Message absurd) {
     assertThat(n1.send(n2, absurd)).isTrue();
 
-    String what = absurd.getClass().getSimpleName() + " cannot be meant: " + absurd.problem();
-    await().until(() -> !warnings.of("a peer's message was not understood", what).isEmpty());
+    String what = absurd.getClass().getSimpleName() + " is inconsistent: " + absurd.problem();
+    await().until(() -> !warnings.of("invalid message from a peer", what).isEmpty());
     await().until(() -> !n2.closed.isEmpty());
-    await().until(() -> n1.send(n2, vote())); // they dial anew, and go on
+    await().until(() -> n1.send(n2, vote())); // The nodes reconnect.
     await().until(() -> n2.messages().size() > 1);
     assertThat(n2.messages()).allMatch(vote()::equals);
   }
@@ -69,10 +69,10 @@ class InconsistentMessageTest {
     Message absurd =
         new Message.AppendReply(n2.id, 1, 1, false, 5, 9, List.of(new TermRun(3, 2, 1)));
 
-    await().until(() -> n2.send(n1, absurd)); // the answers' way is there with the questions'
+    await().until(() -> n2.send(n1, absurd)); // Replies use the stream that n1 opened.
 
-    String what = "AppendReply cannot be meant: " + absurd.problem();
-    await().until(() -> !warnings.of("a peer's message was not understood", what).isEmpty());
+    String what = "AppendReply is inconsistent: " + absurd.problem();
+    await().until(() -> !warnings.of("invalid message from a peer", what).isEmpty());
     await().until(() -> !n1.closed.isEmpty());
     assertThat(n1.received).isEmpty();
   }

@@ -28,12 +28,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader with larger limits than its followers commits what only it would propose. */
+/**
+ * Checks that followers replicate commands that exceed their own size limits but not the leader's.
+ */
 class LargeCommandTest {
   private static final int LARGE = 4 << 20;
   private static final GroupId GROUP = GroupId.of("large");
 
-  /** The lengths of all commands. */
+  /** Records the length of each command. */
   private static final class Lengths implements StateMachine<String, Long> {
     final List<Integer> applied = new CopyOnWriteArrayList<>();
 
@@ -62,7 +64,10 @@ class LargeCommandTest {
   private final List<Lengths> machines = new ArrayList<>();
   private final List<RaftNode<String, Long>> nodes = new ArrayList<>();
 
-  /** Those have small limits, and n1 leads with large ones. */
+  /**
+   * Starts three nodes and returns the leader, n1. The nodes in {@code small} get small size
+   * limits.
+   */
   private RaftNode<String, Long> open(Set<String> small) throws Exception {
     List<Member> members = new ArrayList<>();
     for (String id : List.of("n1", "n2", "n3")) {

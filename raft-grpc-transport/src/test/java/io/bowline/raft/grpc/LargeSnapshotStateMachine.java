@@ -12,7 +12,10 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Counts commands; its snapshot has any size, and each byte of it is known. */
+/**
+ * Counts commands. Its snapshots have a configurable size and deterministic content, which restore
+ * verifies.
+ */
 final class LargeSnapshotStateMachine implements StateMachine<String, Long>, Snapshottable {
   private static final int PIECE = 64 << 10;
 
@@ -62,7 +65,8 @@ final class LargeSnapshotStateMachine implements StateMachine<String, Long>, Sna
     for (int i = 0; i < pieces; i++) {
       content.nextBytes(expected);
       if (!Arrays.equals(expected, data.readNBytes(PIECE))) {
-        throw new IOException("piece " + i + " of the state at " + then + " is another one");
+        throw new IOException(
+            "chunk " + i + " of the snapshot at count " + then + " has unexpected content");
       }
     }
     count = then;

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The listening side: addresses, errors, health. */
+/** Tests listen addresses, startup errors and the health service. */
 class ListeningTest {
   private static final LocalNode NODE = new LocalNode(TestHost.CLUSTER, NodeId.of("n1"), 1, 1000);
 
@@ -107,8 +107,8 @@ class ListeningTest {
                             + " 10.0.0.7:4000",
                         "advertise 'x' is not host:port with a port from 0 to 65535, such as"
                             + " 10.0.0.7:4000 or [::1]:4000",
-                        "peerQueueBytes of control=0 is not within 1 to 17179869184",
-                        "peerQueueBytes of entries=-1 is not within 1 to 17179869184"));
+                        "peerQueueBytes.control=0 is not within 1 to 17179869184",
+                        "peerQueueBytes.entries=-1 is not within 1 to 17179869184"));
   }
 
   @Test
@@ -215,7 +215,7 @@ class ListeningTest {
 
         assertThat(status(channel, "")).isEqualTo(ServingStatus.NOT_SERVING);
         assertThat(status(channel, "main"))
-            .as("until it is closed")
+            .as("a group stays SERVING until it is closed")
             .isEqualTo(ServingStatus.SERVING);
       } finally {
         channel.shutdownNow();

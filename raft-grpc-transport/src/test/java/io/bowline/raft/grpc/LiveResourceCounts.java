@@ -13,13 +13,13 @@ import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
-/** What is alive in this process: objects of ours by class, threads, open files. */
+/** Counts this process's live Bowline objects, threads and open files, for leak tests. */
 final class LiveResourceCounts {
   private static final Splitter COLUMNS = Splitter.on(CharMatcher.whitespace()).omitEmptyStrings();
 
   private LiveResourceCounts() {}
 
-  /** How many objects of each of these classes are reachable; those without one are left out. */
+  /** Returns the number of reachable instances of each class, omitting classes that have none. */
   static Map<String, Long> of(List<String> simpleNames) {
     String histogram;
     try {
@@ -36,7 +36,7 @@ final class LiveResourceCounts {
     }
     Map<String, Long> counts = new TreeMap<>();
     for (String line : histogram.lines().toList()) {
-      List<String> columns = COLUMNS.splitToList(line); // number: instances bytes class (module)
+      List<String> columns = COLUMNS.splitToList(line); // Columns: rank, instances, bytes, class.
       if (columns.size() >= 4 && columns.get(3).startsWith("io.bowline.raft.")) {
         String name = columns.get(3).substring(columns.get(3).lastIndexOf('.') + 1);
         if (simpleNames.contains(name)) {
@@ -51,14 +51,14 @@ final class LiveResourceCounts {
     return Thread.getAllStackTraces().size();
   }
 
-  /** Open files under that directory. */
+  /** Counts the open files under the directory. */
   static long filesUnder(Path directory) throws IOException {
     try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
       return open.filter(file -> target(file).startsWith(directory.toString())).count();
     }
   }
 
-  /** Open files of any kind. */
+  /** Counts all open file descriptors. */
   static long files() throws IOException {
     try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
       return open.count();
@@ -69,7 +69,7 @@ final class LiveResourceCounts {
     try {
       return Files.readSymbolicLink(file).toString();
     } catch (IOException e) {
-      return ""; // closed meanwhile
+      return ""; // The descriptor was closed concurrently.
     }
   }
 }

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Hosts that stay, and groups and clients that come and go: nothing of them is left. */
+/** Checks that opening and closing groups and clients on long-lived hosts leaks no resources. */
 @Timeout(300)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: reads /proc")
 @Tag("slow")
@@ -148,7 +148,9 @@ class ManyGroupsTest {
     return nodes.stream().filter(RaftNode::isLeader).findFirst().orElseThrow();
   }
 
-  /** Some proposals, a change of leader, the end of all three and of their files. */
+  /**
+   * Opens a group, commits across a leader change, then closes its nodes and deletes their files.
+   */
   private void live(GroupId group) throws Exception {
     List<RaftNode<String, Long>> nodes = new ArrayList<>(open(group));
     propose(nodes, 20);
@@ -164,7 +166,10 @@ class ManyGroupsTest {
     }
   }
 
-  /** To whoever leads: elections are short here, and a busy machine may need a second one. */
+  /**
+   * Proposes to the current leader with retries, because the short election timeout can cause extra
+   * elections on a busy machine.
+   */
   private static void propose(List<RaftNode<String, Long>> nodes, int times) {
     int committed = 0;
     for (int tries = 0; committed < times; tries++) {
@@ -194,8 +199,8 @@ class ManyGroupsTest {
   }
 
   private void comeAndGo(int groups) throws Exception {
-    Map<String, Long> ofOthers = LiveResourceCounts.of(OF_A_GROUP); // other tests of this process
-    live(GroupId.of("first")); // whatever hosts make once is made by now
+    Map<String, Long> ofOthers = LiveResourceCounts.of(OF_A_GROUP); // Left by other tests.
+    live(GroupId.of("first")); // Warm up the resources that hosts create only once.
     int threads = LiveResourceCounts.threads();
     long files = LiveResourceCounts.files();
 
@@ -210,7 +215,7 @@ class ManyGroupsTest {
     assertThat(LiveResourceCounts.filesUnder(directory)).isZero();
     assertThat(LiveResourceCounts.files()).isLessThanOrEqualTo(files + 8);
     assertThat(LiveResourceCounts.threads())
-        .isLessThanOrEqualTo(threads + 16); // of all their stages
+        .isLessThanOrEqualTo(threads + 16); // Stage pools may grow.
     assertNoHealthEntry("g0");
   }
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Peers that do not read, break off, and come back. */
+/** Tests peers that stop reading, disconnect and reconnect. */
 class PeerConnectionTest {
   private static final int BATCH_BYTES = 256 << 10;
   private static final EntryBatch ENTRIES = TestHost.entries(1, 1, 1, BATCH_BYTES);
@@ -52,7 +52,10 @@ class PeerConnectionTest {
     return new Message.AppendEntries(n1.id, 1, 1, EntryId.ZERO, ENTRIES, 0);
   }
 
-  /** The entries connection is stuck: the queue fills until it drops. */
+  /**
+   * Stalls the entries connection and sends until the queue is full. Returns the number of batches
+   * accepted.
+   */
   private int fill() {
     cable.holdAfter(1 << 20);
     int accepted = 0;
@@ -65,7 +68,7 @@ class PeerConnectionTest {
 
   @Test
   void entriesForAPeerThatDoesNotReadAreBoundedAndThenDropped() {
-    // 16 MiB wait here, the rest in windows and buffers of gRPC, kernel and proxy.
+    // The send queue holds 16 MiB. The rest is in gRPC, kernel and proxy buffers.
     long bytes = (long) fill() * BATCH_BYTES;
 
     assertThat(bytes).isBetween(16L << 20, 48L << 20);
@@ -151,7 +154,7 @@ class PeerConnectionTest {
     }
     n1.transport.peers(TestHost.GROUP, Map.of(NodeId.of("n3"), List.of(address)));
     await()
-        .during(Duration.ofSeconds(3)) // the pauses have grown to their longest
+        .during(Duration.ofSeconds(3)) // Let the backoff reach its maximum.
         .until(() -> n1.connected.size() == 1);
 
     try (TestHost n3 =

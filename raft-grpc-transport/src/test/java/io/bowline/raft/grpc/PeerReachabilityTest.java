@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** Addresses of every form, peers that have moved, and peers that are a black hole. */
+/** Tests address formats, peers that have moved, and peers that never respond. */
 class PeerReachabilityTest {
   private final List<AutoCloseable> open = new ArrayList<>();
   private final CapturedWarnings warnings = new CapturedWarnings();
@@ -109,7 +109,7 @@ class PeerReachabilityTest {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");
     dial(n1, n2, "late.invalid:" + port(n2));
-    await().until(() -> !warnings.of("peer gone", "no address of late.invalid").isEmpty());
+    await().until(() -> !warnings.of("peer gone", "no address found for late.invalid").isEmpty());
 
     AddressResolverProvider.system = name -> system.addresses("127.0.0.1");
 
@@ -148,7 +148,9 @@ class PeerReachabilityTest {
             + ", its stored address is "
             + left.get(2);
     await().until(() -> warnings.of("not at its stored address", told).size() >= 1);
-    assertThat(warnings.of(told)).as("of n1 and of n2, once each").hasSizeLessThanOrEqualTo(2);
+    assertThat(warnings.of(told))
+        .as("n1 and n2 each warn at most once")
+        .hasSizeLessThanOrEqualTo(2);
   }
 
   @Test
@@ -163,7 +165,10 @@ class PeerReachabilityTest {
     assertThat(n3.received).isEmpty();
   }
 
-  /** Its queue of connections is full: to connect hangs, as to a machine that is gone. */
+  /**
+   * Returns an address whose accept queue is full, so that connecting hangs as if the machine were
+   * down.
+   */
   private String blackHole() throws IOException {
     ServerSocket never = new ServerSocket();
     open.add(never);
@@ -205,7 +210,7 @@ class PeerReachabilityTest {
             NodeId.of("n3"),
             List.of(hole),
             NodeId.of("n4"),
-            List.of("never.example:1", "nowhere.example:1"))); // no name server
+            List.of("never.example:1", "nowhere.example:1"))); // DNS lookups hang.
 
     await().atMost(Duration.ofSeconds(3)).until(() -> n1.send(n2, vote(n1)));
     for (int cut = 1; cut <= 3; cut++) {
@@ -217,7 +222,10 @@ class PeerReachabilityTest {
     assertThat(threads("bowline-names")).as("at most one for each name").isBetween(1L, 2L);
   }
 
-  /** An attempt into the void takes 2 s, and the old address would have its turn first. */
+  /**
+   * A hung attempt takes 2 s to time out. The new address must not wait for it or for other old
+   * addresses.
+   */
   @Test
   void aNewFirstAddressIsDialledNextWhileAnAttemptAtTheOldOneHangs() throws IOException {
     TestHost n1 = start("n1");
@@ -264,10 +272,10 @@ class PeerReachabilityTest {
     TestHost n2 = start("n2");
     AddressResolverProvider.system =
         name -> {
-          throw new StackOverflowError("of a resolver");
+          throw new StackOverflowError("resolver failure");
         };
     dial(n1, n2, "broken.example:" + port(n2));
-    await().until(() -> !warnings.of("of a resolver").isEmpty());
+    await().until(() -> !warnings.of("resolver failure").isEmpty());
 
     AddressResolverProvider.system = name -> system.addresses("127.0.0.1");
 

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A leader that is gone and back, in the same place, before its followers miss it: what it says
- * then is not taken for a leader's sign of life, so the next leader comes as soon as ever.
+ * Restarts the leader at the same address before its followers time out. Its messages after the
+ * restart must not count as leader heartbeats and delay the election.
  */
 @Tag("long")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -38,10 +38,10 @@ class QuickRestartTest {
   private static final long[] PAUSES_MILLIS = {0, 10, 100, 500, 900, 1_100};
   private static final int ROUNDS = Integer.getInteger("bowline.restarts", 3);
 
-  /** The default t of a configuration. */
+  /** The default election timeout. */
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
-  /** One of the three, which may be gone for a moment. */
+  /** A restartable member of the group. */
   private static final class Node {
     final NodeId id;
     private final Path directory;
@@ -71,7 +71,10 @@ class QuickRestartTest {
       node = group().bootstrap(members);
     }
 
-    /** Its connections are cut first, so that it says no last word. */
+    /**
+     * Restarts the node. The transport closes first, so that the shutdown looks like a crash to
+     * peers.
+     */
     void restart(long pauseMillis) throws Exception {
       String address = host.address();
       transport.close();
@@ -138,7 +141,7 @@ class QuickRestartTest {
     return Duration.ofNanos(System.nanoTime() - begin);
   }
 
-  /** All know the same leader, and have applied as much as it has. */
+  /** Returns whether all nodes know a leader and have the same term and applied index. */
   private boolean isWhole() {
     List<NodeStatus> all = nodes.stream().map(Node::status).toList();
     return all.stream().allMatch(one -> one.leader() != null)

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole nodes and a client over this transport, on loopback and real files. */
+/** End-to-end tests of three nodes and a client, over loopback gRPC and with real files. */
 class RaftOverGrpcTest {
   private static final GroupId GROUP = GroupId.of("counts");
 
@@ -160,10 +160,10 @@ class RaftOverGrpcTest {
       }
     }
 
-    // The median: the longest are those during which the machine did something else.
+    // Use the median, because the slowest callbacks reflect scheduling noise.
     for (TimedTransport transport : transports) {
       assertThat(transport.callbackNanos()).hasSizeGreaterThan(100);
-      assertThat(transport.percentile(50)).as("ns, median").isLessThan(500_000);
+      assertThat(transport.percentile(50)).as("median callback time in ns").isLessThan(500_000);
     }
   }
 

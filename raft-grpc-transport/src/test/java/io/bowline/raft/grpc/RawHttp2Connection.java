@@ -22,7 +22,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** HTTP/2 by hand, in plaintext, from an address of one's choice: it says what no gRPC would. */
+/**
+ * A minimal plaintext HTTP/2 client with a chosen source address, for sending frames that gRPC
+ * never would.
+ */
 final class RawHttp2Connection implements AutoCloseable {
   static final int SETTINGS = 4;
 
@@ -36,12 +39,12 @@ final class RawHttp2Connection implements AutoCloseable {
     frame(SETTINGS, 0, 0, new byte[0]);
   }
 
-  /** A connection that was closed takes all. */
+  /** Writes bytes, ignoring a closed connection. */
   private void write(byte[] bytes) {
     try {
       socket.getOutputStream().write(bytes);
     } catch (IOException closed) {
-      // The test asks for that by isClosedWithin.
+      // Tests detect this with isClosedWithin.
     }
   }
 
@@ -55,7 +58,9 @@ final class RawHttp2Connection implements AutoCloseable {
             .array());
   }
 
-  /** The number of a new stream; {@code more} are names of headers and their values. */
+  /**
+   * Opens a stream and returns its ID. The extra arguments are alternating header names and values.
+   */
   int open(String method, String... more) {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
     List<String> words =
@@ -84,7 +89,7 @@ final class RawHttp2Connection implements AutoCloseable {
     return lastStream;
   }
 
-  /** Of at most 16,000 bytes. */
+  /** Sends a message of at most 16,000 bytes in one frame. */
   void send(int stream, MessageLite message) {
     frame(
         FrameRateLimiter.DATA,
@@ -97,7 +102,7 @@ final class RawHttp2Connection implements AutoCloseable {
             .array());
   }
 
-  /** A client's stream that has said hello. */
+  /** Opens a client stream, sends its hello and returns the stream ID. */
   int client() {
     int stream = open(RpcMethods.CLIENT + "/" + RpcMethods.REQUESTS);
     send(
@@ -111,7 +116,7 @@ final class RawHttp2Connection implements AutoCloseable {
     return stream;
   }
 
-  /** Reads until the other side has closed, or has been silent for so long. */
+  /** Reads until the server closes the connection (true) or a read times out (false). */
   boolean isClosedWithin(Duration patience) {
     try {
       socket.setSoTimeout((int) patience.toMillis());
@@ -122,7 +127,7 @@ final class RawHttp2Connection implements AutoCloseable {
     }
   }
 
-  /** Reads until those words have come. */
+  /** Reads until the given text arrives. */
   void expect(String words) throws IOException {
     socket.setSoTimeout(20_000);
     StringBuilder heard = new StringBuilder();

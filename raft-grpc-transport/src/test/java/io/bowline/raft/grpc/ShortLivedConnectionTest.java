@@ -12,13 +12,15 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Connections that are answered and die young do not begin the pauses anew. */
+/**
+ * Checks that connections that fail soon after the handshake do not reset the reconnect backoff.
+ */
 class ShortLivedConnectionTest {
   private static final Duration LIFETIME = Duration.ofMillis(300);
 
   private final ManualScheduler clock = new ManualScheduler();
 
-  /** Lets each connection live for a moment, then resets it; takes note of each attempt. */
+  /** A proxy that counts connections and resets each one after a short time. */
   private final class Reaper implements AutoCloseable {
     final AtomicInteger attempts = new AtomicInteger();
     private final TcpProxy relay;
@@ -70,7 +72,8 @@ class ShortLivedConnectionTest {
       int before = there.attempts.get();
       clock.advanceGradually(Duration.ofSeconds(10));
       clock.advanceUntil(() -> there.attempts.get() > before);
-      // Two connections, each at most once in the longest pause, and once when the other dials.
+      // Each of two connections retries about once per maximum backoff, and once more when the
+      // peer connects.
       assertThat(there.attempts.get() - before).isLessThan(40);
 
       there.heal();

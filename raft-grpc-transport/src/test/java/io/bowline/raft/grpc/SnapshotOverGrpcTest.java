@@ -31,7 +31,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that was down while the log went on without it comes back by a snapshot, over gRPC. */
+/**
+ * Checks that a node catches up by snapshot over gRPC after the entries it missed were compacted.
+ */
 @Timeout(180)
 class SnapshotOverGrpcTest {
   private static final String FIRST_SEGMENT = "log/00000000000000000001.log";
@@ -126,7 +128,7 @@ class SnapshotOverGrpcTest {
     }
   }
 
-  /** It is stopped in the middle of the transfer, too, and goes on with what it has. */
+  /** The node is also stopped during the transfer, and restarts with a partial snapshot on disk. */
   @Test
   void whoWasDownTooLongComesBackByASnapshotAlsoIfItIsStoppedMeanwhile() throws Exception {
     start();
@@ -149,7 +151,7 @@ class SnapshotOverGrpcTest {
         .atMost(Duration.ofSeconds(60))
         .until(() -> Objects.requireNonNull(machines.get("n3")).restored.get() > 0);
     assertThat(before).isGreaterThan(STATE_BYTES / 3);
-    write(10); // a quiet group would do as well: this is for the comparison
+    write(10); // Not needed for catch-up; it makes the comparison cover later entries.
     await()
         .atMost(Duration.ofSeconds(60))
         .until(() -> machines.values().stream().map(m -> m.count).distinct().count() == 1);

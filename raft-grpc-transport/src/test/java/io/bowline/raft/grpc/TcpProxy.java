@@ -7,14 +7,14 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.function.Consumer;
 
-/** Carries connections to an address, and shows each to a test that may end it. */
+/** Forwards TCP connections to a target, and exposes each one so that a test can close it. */
 public final class TcpProxy implements AutoCloseable {
   private final ServerSocket listening =
       new ServerSocket(0, 50, InetAddresses.forString("127.0.0.1"));
   private final HostPort target;
   private final Consumer<Socket> accepted;
 
-  /** {@code accepted} gets the dialler's side; when that ends, so does the other one. */
+  /** {@code accepted} receives each client-side socket. Closing it also closes the target side. */
   public TcpProxy(String target, Consumer<Socket> accepted) throws IOException {
     this.target = HostPort.parse("target", target);
     this.accepted = accepted;
@@ -41,7 +41,7 @@ public final class TcpProxy implements AutoCloseable {
         run(() -> pump(far, near));
       }
     } catch (IOException closed) {
-      // nobody listens any more
+      // The proxy or its target has closed.
     }
   }
 
@@ -50,11 +50,11 @@ public final class TcpProxy implements AutoCloseable {
         to) {
       from.getInputStream().transferTo(to.getOutputStream());
     } catch (IOException broken) {
-      // so is the other way
+      // Both sockets are now closed, which also stops the opposite direction.
     }
   }
 
-  /** Who dials from now on is refused; what it carries goes on. */
+  /** Refuses new connections. Existing connections continue. */
   @Override
   public void close() throws IOException {
     listening.close();

@@ -27,7 +27,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** A certificate authority that writes PEM files, as an operator's would. */
 final class TestCertificateAuthority {
-  /** The three files of one holder. */
+  /** The certificate, key and CA files of one identity. */
   record Held(Path certificate, Path key, Path authorities) {
     static Held in(Path directory) throws IOException {
       Files.createDirectories(directory);
@@ -104,12 +104,18 @@ final class TestCertificateAuthority {
     return write(directory, signed(certificate) + intermediates, own);
   }
 
-  /** Valid from yesterday for a month; it trusts this authority. */
+  /**
+   * Issues a certificate that is valid from yesterday until 30 days from now, with a CA file that
+   * trusts this CA.
+   */
   Held issue(Path directory, String... uris) throws Exception {
     return issue(directory, "EC", -1, 30, uris).trusting(this);
   }
 
-  /** Valid between those days, counted from now; whom it trusts stays as it is. */
+  /**
+   * Issues a certificate that is valid between the given days, counted from now. Leaves the CA file
+   * unchanged.
+   */
   Held issue(Path directory, String kind, int from, double to, String... uris) throws Exception {
     KeyPair own = pair(kind);
     X509v3CertificateBuilder certificate = begin(new X500Name("CN=somebody"), own, from, to, uris);

@@ -31,7 +31,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A host of which only the transport is real: it writes down what it is told. */
+/** A fake host with a real transport. It performs group handshakes and records the callbacks. */
 public final class TestHost implements TransportHandler, AutoCloseable {
   public static final GroupId GROUP = GroupId.of("main");
   public static final ClusterId CLUSTER = ClusterId.of("test");
@@ -58,7 +58,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
   volatile boolean holdAnswers;
   public volatile Function<DirectoryState, @Nullable String> judge = directory -> null;
   volatile Function<ClientRequest, ClientReply> answer =
-      request -> new ClientReply.Unknown(request.id(), "nobody answers here");
+      request -> new ClientReply.Unknown(request.id(), "default test reply");
 
   private TestHost(NodeId id, GrpcTransport transport) {
     this.id = id;
@@ -93,7 +93,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
     return host;
   }
 
-  /** Of that node, in its so-manieth start. */
+  /** Returns the replica state of a node with the given boot counter. */
   static DirectoryState directory(String node, long start) {
     return new DirectoryState(
         new Incarnation(node.hashCode(), start),
@@ -164,7 +164,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
   public void said(GroupLink link, GroupWord word) {
     DirectoryState own = directories.get(link.group());
     if (own == null) {
-      link.refuse("no directory");
+      link.refuse("no replica of this group");
     } else if (word instanceof GroupWord.Hello hello) {
       if (isWelcome(link, hello.self())) {
         link.say(new GroupWord.Answer(link.group(), hello.number(), own, null));
@@ -232,7 +232,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
     replies.reply(answers);
   }
 
-  /** Answers what was held, and from now on at once. */
+  /** Answers the held requests and stops holding new ones. */
   void answerHeld() {
     holdAnswers = false;
     for (Runnable next = held.poll(); next != null; next = held.poll()) {

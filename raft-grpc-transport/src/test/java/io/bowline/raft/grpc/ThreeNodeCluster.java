@@ -23,7 +23,9 @@ import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A group of three on loopback and real files, each of whose machines can be made to throw. */
+/**
+ * A three-node group on loopback with real files. A test can make any node's state machine throw.
+ */
 final class ThreeNodeCluster implements AutoCloseable {
   static final GroupId GROUP = GroupId.of("counts");
 
@@ -32,7 +34,7 @@ final class ThreeNodeCluster implements AutoCloseable {
   final List<GrpcTransport> transports = new ArrayList<>();
   final GrpcClientTransport clients = GrpcClientTransport.plaintext();
 
-  /** The node whose machine throws at the next command. */
+  /** The node whose state machine throws on the next command, or null. */
   volatile @Nullable NodeId broken;
 
   ThreeNodeCluster(Path directory, UnaryOperator<RaftHost.Builder> more) throws RaftException {
@@ -109,7 +111,10 @@ final class ThreeNodeCluster implements AutoCloseable {
         .timeout(Duration.ofSeconds(60));
   }
 
-  /** Its place in both lists, once all know it. */
+  /**
+   * Waits until all nodes know a leader, and returns its position in {@code hosts} and {@code
+   * nodes}.
+   */
   int leader() {
     await()
         .atMost(Duration.ofSeconds(30))

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The files of a {@link Tls}: at first, and when they change. */
+/** Tests loading and reloading the files of a {@link Tls}. */
 class TlsFilesTest {
   private static final String N1 = "bowline://test/node/n1";
 
@@ -64,7 +64,7 @@ class TlsFilesTest {
                 TestHost.start(
                     builder, new LocalNode(TestHost.CLUSTER, NodeId.of("n2"), 1, 1 << 20)))
         .hasMessageContainingAll(
-            "certificate is of node 'n1'", "give it one for bowline://test/node/n2");
+            "certificate identifies node 'n1'", "use a certificate for bowline://test/node/n2");
   }
 
   @Test

@@ -48,8 +48,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * What the transport alone carries on loopback, in one process, beside a bare gRPC stream that
- * echoes byte arrays one by one: {@code TransportBench [seconds per round] [rounds]}.
+ * Measures the transport's throughput on loopback in one process, compared with a plain gRPC echo
+ * stream. Usage: {@code TransportBench [seconds per round] [rounds]}.
  */
 public final class TransportBench {
   private static final GroupId GROUP = GroupId.of("bench");
@@ -57,7 +57,7 @@ public final class TransportBench {
 
   private TransportBench() {}
 
-  /** Runs all kinds in turn, several rounds. */
+  /** Runs every workload once per round. */
   public static void main(String[] args) throws Exception {
     double seconds = args.length > 0 ? Double.parseDouble(args[0]) : 3;
     int rounds = args.length > 1 ? Integer.parseInt(args[1]) : 4;
@@ -72,7 +72,7 @@ public final class TransportBench {
         print("AppendEntries of 128 B, answered", pair.run(128, seconds));
         print("raw gRPC echo, 32 B", raw.run(32, seconds));
         print("client requests of 32 B, one by one", direct.run(seconds));
-        print("client requests of 32 B, by a thread", handed.run(seconds));
+        print("client requests of 32 B, batched", handed.run(seconds));
       }
     }
     System.exit(0);
@@ -92,7 +92,7 @@ public final class TransportBench {
   private static Rate measure(double seconds, AtomicLong done) {
     OperatingSystemMXBean process =
         (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-    LockSupport.parkNanos((long) (seconds * 2e8)); // the rate is taken when the window is full
+    LockSupport.parkNanos((long) (seconds * 2e8)); // Let the window fill before measuring.
     long before = done.get();
     long cpu = process.getProcessCpuTime();
     long start = System.nanoTime();
@@ -130,7 +130,7 @@ public final class TransportBench {
       transport.openGroup(GROUP);
     }
 
-    /** Like a stage of the runtime: takes what waits, all at once. */
+    /** Runs queued tasks in batches, as a runtime stage does. */
     private void work() {
       List<Runnable> batch = new ArrayList<>();
       try {
@@ -183,7 +183,7 @@ public final class TransportBench {
   }
 
   private record Handler(Pair pair, GrpcTransport own) implements TransportHandler {
-    /** Whoever dials is who the other one is called. */
+    /** Returns the remote replica, derived from its node ID. */
     private static Peer other(GroupLink link) {
       return new Peer(link.peer(), TestHost.directory(link.peer().value(), 1).incarnation());
     }
@@ -194,7 +194,7 @@ public final class TransportBench {
       link.say(new GroupWord.Hello(GROUP, 1, TestHost.directory(self, 1)));
     }
 
-    /** The shortest handshake that there is. */
+    /** Performs a minimal handshake that admits every peer. */
     @Override
     public void said(GroupLink link, GroupWord word) {
       if (word instanceof GroupWord.Hello hello) {
@@ -255,7 +255,8 @@ public final class TransportBench {
   }
 
   /**
-   * A client with 64 outstanding requests: asks anew for each answer, one by one or by a thread.
+   * A client that keeps 64 requests in flight. It submits new ones either singly from the reply
+   * callback or in batches from another thread.
    */
   private static final class Client implements ClientTransport.Listener, AutoCloseable {
     private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
@@ -286,7 +287,7 @@ public final class TransportBench {
       running = false;
       submitter.interrupt();
       submitter.join();
-      await().until(() -> done.get() == asked.get()); // what is in flight comes back
+      await().until(() -> done.get() == asked.get()); // Wait for the requests in flight.
       answered.clear();
       return rate;
     }
@@ -355,7 +356,7 @@ public final class TransportBench {
     }
   }
 
-  /** The bound: a stream that echoes byte arrays, one message each. */
+  /** The baseline: a plain gRPC stream that echoes one byte array per message. */
   private static final class Raw implements AutoCloseable {
     private static final MethodDescriptor.Marshaller<byte[]> BYTES =
         new MethodDescriptor.Marshaller<>() {

@@ -47,8 +47,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Those who come to a node with TLS and do not belong: none reaches its host, and the node says
- * why.
+ * Checks that a node with TLS rejects unauthorized callers before they reach the host, and logs the
+ * reason.
  */
 class UnauthorizedCallerTest {
   @TempDir Path directory;
@@ -87,7 +87,7 @@ class UnauthorizedCallerTest {
     return clients;
   }
 
-  /** What the client is told, who never gets a hello. */
+  /** Connects a client that must be rejected, and returns the reason that it receives. */
   private String refusal(GrpcClientTransport.Builder client, String address) {
     Told told = new Told();
     clients(client).connect(address, told);
@@ -109,7 +109,7 @@ class UnauthorizedCallerTest {
   @CsvSource({
     "ours, -30, -1, bowline://test/client/shop, it has expired",
     "ours, 1, 30, bowline://test/client/shop, it is not valid yet",
-    "theirs, -1, 30, bowline://test/client/shop, no authority here vouches for it",
+    "theirs, -1, 30, bowline://test/client/shop, does not chain to a trusted CA",
     "ours, -1, 30, bowline://staging/client/shop, this is cluster 'staging'"
   })
   void aCertificateThatDoesNotHoldIsRefusedWithItsDates(
@@ -135,7 +135,7 @@ class UnauthorizedCallerTest {
             .trusting(new TestCertificateAuthority("theirs"));
 
     assertThat(refusal(GrpcClientTransport.builder().tls(wary.tls()), node.transport.address()))
-        .contains("node 'n1'", "no authority here vouches for it");
+        .contains("node 'n1'", "does not chain to a trusted CA");
     await()
         .until(
             () -> !ofTransport.of("has refused this node", "node 'n1'", "valid from 20").isEmpty());
@@ -149,12 +149,12 @@ class UnauthorizedCallerTest {
 
     assertThat(refusal(GrpcClientTransport.builder().plaintext(), node.transport.address()))
         .contains("is closed");
-    await().until(() -> !ofTransport.of("the other side speaks plaintext").isEmpty());
+    await().until(() -> !ofTransport.of("the remote side uses plaintext").isEmpty());
     assertThat(
             refusal(
                 GrpcClientTransport.builder().tls(tls("test/client/shop")),
                 plain.transport.address()))
-        .contains("it speaks plaintext");
+        .contains("the remote side uses plaintext");
   }
 
   @Test
@@ -194,8 +194,8 @@ class UnauthorizedCallerTest {
   }
 
   /**
-   * Says hello as n2 on the service of peers, which no transport of ours would with that
-   * certificate.
+   * Sends a peer hello as n2 with arbitrary credentials, which GrpcTransport would not allow.
+   * Returns why the stream closed.
    */
   private String helloAsN2(TestHost node, Tls with) throws Exception {
     AccessControl gate = new AccessControl(Tls.contextOrNull(with), null, Authorizer.ALL_GROUPS);
@@ -228,8 +228,8 @@ class UnauthorizedCallerTest {
     Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
 
     assertThat(helloAsN2(node, tls("test/node/n3")))
-        .contains("it calls itself n2, and has the certificate of node 'n3'");
-    assertThat(helloAsN2(node, tls("test/client/n2"))).contains("only a node is a peer");
+        .contains("claims to be n2 but has the certificate of node 'n3'");
+    assertThat(helloAsN2(node, tls("test/client/n2"))).contains("a peer needs a node certificate");
     assertThat(helloAsN2(node, none)).isEqualTo("UNAUTHENTICATED: refused");
     assertThat(ofTransport.of("refused a peer")).hasSize(3);
   }
@@ -255,7 +255,7 @@ class UnauthorizedCallerTest {
     assertThat(refusal(GrpcClientTransport.builder().tls(none).token(() -> "guess"), address))
         .endsWith("UNAUTHENTICATED: refused");
     assertThat(ofTransport.of("needs a certificate or a token")).hasSize(1);
-    assertThat(ofTransport.of("its token proves nothing")).hasSize(1);
+    assertThat(ofTransport.of("invalid token")).hasSize(1);
     assertThat(
             answer(
                     GrpcClientTransport.builder().tls(none).token(() -> "secret"),
@@ -290,9 +290,8 @@ class UnauthorizedCallerTest {
     open.add(TestHost.start("n1", "127.0.0.1:0", TestHost.CLUSTER, 1 << 20));
     open.add(TestHost.start("n2", "0.0.0.0:0", TestHost.CLUSTER, 1 << 20));
 
-    assertThat(ofTransport.of("node n1", "listens without TLS: each user of this machine"))
-        .hasSize(1);
-    assertThat(ofTransport.of("node n2", "listens without TLS: whoever reaches")).hasSize(1);
+    assertThat(ofTransport.of("node n1", "listening without TLS: any local user")).hasSize(1);
+    assertThat(ofTransport.of("node n2", "listening without TLS: anyone who can reach")).hasSize(1);
   }
 
   @Test
@@ -326,7 +325,7 @@ class UnauthorizedCallerTest {
 
     await().until(() -> !told.closed.isEmpty());
     assertThat(told.opened).isTrue();
-    assertThat(told.closed.element()).contains("has expired: dial again");
+    assertThat(told.closed.element()).contains("has expired: reconnect");
   }
 
   @ParameterizedTest

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Small queries with large answers. */
+/** Checks that small queries with large replies cannot exhaust a node's memory. */
 @Tag("slow")
 class UnreadRepliesTest {
   private static final GroupId GROUP = GroupId.of("large");
@@ -101,7 +101,9 @@ class UnreadRepliesTest {
       }
 
       await().until(() -> run.get() + refused() == 2_000);
-      assertThat(run.get()).as("MiB, of 48 in the budget").isBetween(16, 52);
+      assertThat(run.get())
+          .as("executed queries of 1 MiB each, with a budget of 48 MiB")
+          .isBetween(16, 52);
     }
     await().until(() -> transport.admission().clients.unsentBytes() == 0);
   }

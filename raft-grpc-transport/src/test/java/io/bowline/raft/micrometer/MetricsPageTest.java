@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The figures that the library tells, their help texts, their page, and the queries that ship,
+ * Checks that the emitted metrics, their help texts, the metrics page and the dashboard queries
  * agree.
  */
 class MetricsPageTest {

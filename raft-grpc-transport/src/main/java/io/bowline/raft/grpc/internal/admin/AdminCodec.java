@@ -15,11 +15,11 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.TransferOutcome;
 import java.util.stream.Collectors;
 
-/** An operator's wishes from {@code admin.proto}, and their outcomes into it. */
+/** Converts membership changes from {@code admin.proto} messages, and admin outcomes to them. */
 final class AdminCodec {
   private AdminCodec() {}
 
-  /** Throws IllegalArgumentException where it is none. */
+  /** Decodes one step of a membership change. Throws IllegalArgumentException if it is invalid. */
   static MemberChange of(WishStep step) {
     return switch (step.getKind()) {
       case ADD -> new MemberChange.AddVoter(id(step), step.getAddress());
@@ -38,9 +38,9 @@ final class AdminCodec {
       case RAISE_APPLICATION_LEVEL -> new MemberChange.RaiseApplicationLevel(step.getLevel());
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
           throw new IllegalArgumentException(
-              "this node knows no step of kind "
+              "unknown kind of membership change "
                   + step.getKindValue()
-                  + ": ask with a program of its version");
+                  + ": use a client of the same version as this node");
     };
   }
 
@@ -66,11 +66,11 @@ final class AdminCodec {
     } else if (outcome instanceof MembershipOutcome.Conflict other) {
       return refused(
               "CONFLICT",
-              "the membership in force is that of index "
+              "the current membership is at index "
                   + other.index()
                   + ", "
                   + members(other.membership())
-                  + ": look at it, and ask again with that index")
+                  + ": review it and retry with that index")
           .setIndex(other.index());
     } else if (outcome instanceof MembershipOutcome.Refused refused) {
       return refused(refused.reason(), refused.message())

@@ -18,7 +18,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The replies to one request of an operator, bounded in bytes. Safe from any thread. */
+/** The server side of one admin call. Sends its replies through a bounded queue. Thread-safe. */
 final class AdminReplyStream extends ServerCall.Listener<byte[]>
     implements StreamSendBuffer.Exit<AdminReply> {
   private static final int MOST_BYTES = 1 << 20;
@@ -29,10 +29,12 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
       new StreamSendBuffer<>(MOST_BYTES, 0, AdminReply::getSerializedSize, this);
   private final CompletableFuture<@Nullable Void> over = new CompletableFuture<>();
 
-  /** One permit each time that there is room again, or none is needed any more. */
+  /**
+   * Released when the send queue has space again or the stream ends. Wakes a blocked backup writer.
+   */
   private final Semaphore room = new Semaphore(0);
 
-  /** What comes behind the request. */
+  /** Backup data that the operator sends after a restore request. */
   final UploadInputStream upload;
 
   private boolean wasAsked;
@@ -46,17 +48,17 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
     atEnd(() -> upload.end(false));
   }
 
-  /** When the stream has ended, however. */
+  /** Registers a task to run when the stream ends for any reason. */
   void atEnd(Runnable task) {
     CompletableFuture<?> unused = over.thenRun(task);
   }
 
-  /** False if it is dropped: too much waits, or the stream is over. */
+  /** Queues a reply. Returns false and drops it if the queue is full or the stream has ended. */
   boolean offer(AdminReply.Builder reply) {
     return outbox.offer(reply.build());
   }
 
-  /** The last reply. */
+  /** Sends the final reply and closes the call. */
   void finish(AdminReply.Builder reply) {
     outbox.add(List.of(reply.build()));
     outbox.finish(() -> call.close(Status.OK, new Metadata()));
@@ -67,13 +69,15 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
     finish(AdminReply.newBuilder().setOutcome(outcome));
   }
 
-  /** Without one. */
+  /** Closes the call with an error status and discards the queued replies. */
   void end(Status status, String reason) {
     outbox.abandon(() -> call.close(status.withDescription(reason), new Metadata()));
     over.complete(null);
   }
 
-  /** For a backup: it waits while the operator does not read. */
+  /**
+   * Returns a stream that sends backup data to the operator. Writes block while the queue is full.
+   */
   OutputStream sink() {
     return new OutputStream() {
       @Override

@@ -36,8 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Operators: each stream is one request to the {@link RaftAdmin} of a group. They are begun on a
- * thread of their own, for to ask a disk for its room may take time.
+ * The gRPC admin service. Each stream carries one request to the {@link RaftAdmin} of a group.
+ * Requests start on a dedicated thread, because querying free disk space can block.
  */
 public final class AdminService {
   private static final GuardedLogger LOG = GuardedLogger.of(AdminService.class);
@@ -77,7 +77,7 @@ public final class AdminService {
   private void came(
       TransportContext context, AcceptedStream inbound, AdminReplyStream stream, byte[] bytes) {
     try {
-      InputBounds.atMost("bytes of a request", bytes.length, MOST_REQUEST_BYTES);
+      InputBounds.atMost("request bytes", bytes.length, MOST_REQUEST_BYTES);
       AdminRequest request = AdminRequest.parseFrom(bytes);
       RaftHost served = host;
       if (!inbound.greeted()) {
@@ -86,8 +86,9 @@ public final class AdminService {
       if (served == null) {
         stream.end(
             Status.UNIMPLEMENTED,
-            context.local.node()
-                + " serves no operators: its program must call GrpcTransport.serveAdmin");
+            "the admin API is not enabled on "
+                + context.local.node()
+                + ": the application must call GrpcTransport.serveAdmin");
       } else {
         thread.after(0, new Asked(context, served, inbound.caller, request, stream)::begin);
       }
@@ -96,7 +97,7 @@ public final class AdminService {
     }
   }
 
-  /** One request. */
+  /** Authorizes and executes one admin request. */
   private final class Asked {
     private final TransportContext context;
     private final RaftHost served;
@@ -142,7 +143,7 @@ public final class AdminService {
                   served.node()
                       + " serves no group '"
                       + named
-                      + "': status lists those that it does"));
+                      + "': use status to list its groups"));
         } else if (request.hasEvents()) {
           groups.forEach(this::follow);
         } else {
@@ -159,16 +160,20 @@ public final class AdminService {
     private void note(@Nullable GroupId group) {
       String words = InputBounds.text(request.toString().strip().replaceAll("\\s+", " "));
       LOG.about(served.node(), group)
-          .info("an operator asks: " + words, "by", context.gate.isPlaintext() ? null : caller);
+          .info("admin request: " + words, "by", context.gate.isPlaintext() ? null : caller);
     }
 
-    /** A node's certificate serves the hook that runs beside that node before it is stopped. */
+    /**
+     * Returns why the request is denied, or null if it is allowed. A node certificate permits only
+     * status and leadership transfer on that same node, which its pre-stop hook needs.
+     */
     private @Nullable String forbidden(@Nullable GroupId group) {
       if (caller.role() == Caller.Role.NODE
           && !(caller.name().equals(served.node().value())
               && (request.hasStatus() || request.hasTransfer()))) {
         return caller
-            + " may only ask its own node for its status and to hand over: use a certificate for bowline://CLUSTER/admin/NAME";
+            + " may only request status and leadership transfer from its own node: use a "
+            + "certificate for bowline://CLUSTER/admin/NAME";
       }
       return group == null ? null : context.gate.forbids(caller, group);
     }
@@ -192,11 +197,13 @@ public final class AdminService {
               admin.cancel();
               yield CompletableFuture.completedFuture(
                   AdminCodec.done(
-                      "the change that waits at " + served.node() + ", if any, is cancelled"));
+                      "the pending membership change on "
+                          + served.node()
+                          + ", if any, is cancelled"));
             }
             default ->
                 throw new IllegalArgumentException(
-                    "this node does not know the request: ask with a program of its version");
+                    "unknown admin request: use a client of the same version as " + "this node");
           };
       CompletableFuture<?> unused = outcome.thenAccept(stream::finish);
     }
@@ -224,7 +231,9 @@ public final class AdminService {
                             .setKind(event.kind().name())
                             .setText(event.text());
                     if (!stream.offer(AdminReply.newBuilder().setEvent(told))) {
-                      stream.end(Status.ABORTED, "its events are not read: ask again");
+                      stream.end(
+                          Status.ABORTED,
+                          "the subscriber is not reading events fast enough: subscribe " + "again");
                     }
                   }));
     }
@@ -262,7 +271,7 @@ public final class AdminService {
     }
   }
 
-  /** Maven leaves it in the jar, and in each one that is merged of it. */
+  /** Reads the library version from Maven's pom.properties, which shaded jars also contain. */
   private static String version() {
     Properties built = new Properties();
     try (InputStream in =

@@ -12,7 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 
-/** Sends a backup behind its request, as fast as the node reads it. */
+/**
+ * Sends a restore request followed by the backup data, under gRPC flow control. Used for one call.
+ */
 public final class BackupSender extends ClientCall.Listener<AdminReply> {
   private static final int PART_BYTES = 256 << 10;
 
@@ -20,8 +22,8 @@ public final class BackupSender extends ClientCall.Listener<AdminReply> {
   private final CompletableFuture<AdminReply> outcome = new CompletableFuture<>();
 
   /**
-   * Blocks until the node has answered, which a refusal does early; throws a StatusRuntimeException
-   * if it does not.
+   * Uploads the backup and blocks until the node replies. A refusal stops the upload early. Throws
+   * StatusRuntimeException if the call ends without a reply.
    */
   public AdminReply send(
       ClientCall<AdminRequest, AdminReply> call, AdminRequest request, InputStream backup)

@@ -12,9 +12,7 @@ import java.io.InputStream;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs the restores that operators ask of a host, one at a time, on a thread that each may keep.
- */
+/** Runs operators' restore requests one at a time, each on its own thread because it blocks. */
 public final class RestoreRunner {
   private final AtomicBoolean running = new AtomicBoolean();
   public volatile @Nullable Restorer restorer;
@@ -26,17 +24,17 @@ public final class RestoreRunner {
       stream.finish(
           AdminCodec.refused(
               "NOT_SUPPORTED",
-              "the program of "
+              "the application on "
                   + host.node()
-                  + " has given serveAdmin no Restorer: run tools restore on its machine"));
+                  + " passed no Restorer to serveAdmin: run tools restore on that machine"));
     } else if (!cluster.value().equals(request.getRestore().getCluster())) {
       stream.finish(
           AdminCodec.refused(
               "INVALID",
               host.node()
-                  + " is of cluster '"
+                  + " belongs to cluster '"
                   + cluster
-                  + "': name that one, or ask another node"));
+                  + "': specify that cluster, or use another node"));
     } else if (host.groups().containsKey(group)) {
       stream.finish(
           AdminCodec.refused(
@@ -47,7 +45,7 @@ public final class RestoreRunner {
                   + "' already: restore on a node that does not"));
     } else if (running.getAndSet(true)) {
       stream.finish(
-          AdminCodec.refused("RUNNING", "another restore is under way: wait for its end"));
+          AdminCodec.refused("RUNNING", "another restore is in progress: wait for it to finish"));
     } else {
       Thread thread =
           new Thread(
@@ -71,7 +69,8 @@ public final class RestoreRunner {
       return AdminCodec.done(
           "group '"
               + group
-              + "' is founded anew on this node alone: start the others with join, and add them");
+              + "' was restored with this node as its only member: start the other nodes "
+              + "with join, then add them");
     } catch (Exception | Error e) {
       return AdminCodec.refused("NOT_RESTORED", InputBounds.text(e));
     } finally {

@@ -20,7 +20,7 @@ import io.bowline.raft.model.SnapshotWork;
 import java.lang.reflect.RecordComponent;
 import org.jspecify.annotations.Nullable;
 
-/** A node's status as {@code admin.proto} has it. */
+/** Converts a node's status to {@code admin.proto} messages. */
 final class StatusCodec {
   private StatusCodec() {}
 
@@ -56,7 +56,7 @@ final class StatusCodec {
 
   private static String trouble(NodeStatus status) {
     if (status.haltedBecause() != null) {
-      return "it has halted: " + status.haltedBecause();
+      return "the node has halted: " + status.haltedBecause();
     }
     return status.founding().state() == Founding.State.COMPLETE
         ? status.service().trouble().orElse("")
@@ -89,7 +89,7 @@ final class StatusCodec {
         view.putConfig(
             setting.getName(), String.valueOf(setting.getAccessor().invoke(service.config())));
       } catch (ReflectiveOperationException e) {
-        throw new LinkageError("RaftConfig is a public record", e);
+        throw new LinkageError("cannot read the components of RaftConfig", e);
       }
     }
   }

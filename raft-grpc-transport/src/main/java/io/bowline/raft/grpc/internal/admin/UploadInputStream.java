@@ -9,8 +9,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * The parts behind an operator's request, as a stream for one thread. Each is asked for when the
- * one before is read.
+ * Exposes the backup chunks that follow a restore request as a blocking stream for one reader. It
+ * requests the next chunk from gRPC only after the previous one is consumed.
  */
 final class UploadInputStream extends InputStream {
   private final Runnable ask;
@@ -27,7 +27,7 @@ final class UploadInputStream extends InputStream {
     messages.add(Optional.of(message));
   }
 
-  /** The operator has sent all, or the call is over. */
+  /** Signals the end of input: either the upload is complete, or the call has ended. */
   void end(boolean whole) {
     if (whole) {
       isWhole = true;
@@ -44,7 +44,7 @@ final class UploadInputStream extends InputStream {
   public int read(byte[] bytes, int offset, int length) throws IOException {
     if (length == 0) {
       return 0;
-    } // a part that is used up would say -1
+    } // An exhausted chunk would return -1 for an empty read.
     return hasMore() ? part.read(bytes, offset, length) : -1;
   }
 
@@ -58,7 +58,7 @@ final class UploadInputStream extends InputStream {
       }
     }
     if (isOver && !isWhole) {
-      throw new IOException("the operator's stream has ended before the backup");
+      throw new IOException("the upload ended before the backup was complete");
     }
     return !isOver;
   }

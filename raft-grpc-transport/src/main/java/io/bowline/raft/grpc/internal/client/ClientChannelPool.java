@@ -17,29 +17,36 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections of all clients over one transport: one to each address, with a stream for each
- * client. A node that cannot be reached is dialled on one clock, however many ask for it. Safe from
- * any thread.
+ * Shares gRPC channels among all clients of one transport: one channel per address, with one stream
+ * per client. The clients also share the reconnect backoff of an unreachable address. Thread-safe.
  */
 public final class ClientChannelPool {
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** A node that is back may lead soon, and until then its clients are turned away here. */
+  /**
+   * Kept short, because a restarted node may soon be the leader and connection attempts fail during
+   * the backoff.
+   */
   private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** Addresses come from hints too: the failures of more of them are forgotten, oldest first. */
+  /**
+   * Maximum number of failed addresses to remember, because leader hints can name any address. The
+   * oldest is evicted first.
+   */
   private static final int MOST_FAILED = 1_024;
 
-  /** Streams of one connection that wait for their hello: a node takes more for a flood. */
+  /**
+   * Maximum streams per channel that await the node's hello. Stays below the node's flood limit.
+   */
   private static final int MOST_SILENT = AcceptedConnection.SILENT_STREAMS * 2 / 3;
 
   /**
-   * Large messages that gRPC has not written yet. It sends them side by side, and a node holds only
-   * so many halves.
+   * Limit per channel on large messages buffered in gRPC. gRPC interleaves them, and a node limits
+   * the memory for partially received messages.
    */
   private static final long MOST_UNSENT = 16 << 20;
 
-  /** One connection, for as long as a stream is on it. */
+  /** A reference-counted channel that stays open while any stream uses it. */
   public static final class Line {
     final ManagedChannel channel;
     private final String address;
@@ -56,7 +63,10 @@ public final class ClientChannelPool {
       this.heardNanos = System.nanoTime();
     }
 
-    /** Whether another large message may go; if not, {@link #unsent} hands out {@code later}. */
+    /**
+     * Returns whether another large message may be sent. If not, saves the callback, which {@link
+     * #unsent(long)} returns when there is capacity.
+     */
     synchronized boolean hasRoom(Runnable later) {
       if (unsent >= MOST_UNSENT) {
         blocked.add(later);
@@ -64,7 +74,10 @@ public final class ClientChannelPool {
       return unsent < MOST_UNSENT;
     }
 
-    /** So many more bytes, or fewer; who may go on now. */
+    /**
+     * Adjusts the count of buffered bytes. Returns the callbacks of the streams that may resume
+     * sending.
+     */
     synchronized List<Runnable> unsent(long more) {
       unsent += more;
       if (unsent >= MOST_UNSENT || blocked.isEmpty()) {
@@ -75,7 +88,7 @@ public final class ClientChannelPool {
       return freed;
     }
 
-    /** The node has sent something, on whichever stream. */
+    /** Records that a message arrived on any stream of this channel. */
     void heard() {
       heardNanos = System.nanoTime();
     }
@@ -85,7 +98,7 @@ public final class ClientChannelPool {
     }
   }
 
-  /** The last dial of an address has failed; its pause is no fault of the caller's. */
+  /** Thrown while an address is in backoff after a failed connection attempt. */
   public static final class Paused extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -106,7 +119,7 @@ public final class ClientChannelPool {
     this.maxMessageBytes = maxMessageBytes;
   }
 
-  /** For one more stream, until {@link #leave}. */
+  /** Returns the channel for a new stream. The caller must release it with {@link #leave}. */
   public synchronized Line join(String address) throws Paused {
     Line line = lines.get(address);
     if (line == null) {
@@ -121,7 +134,10 @@ public final class ClientChannelPool {
     return line;
   }
 
-  /** Whether a stream may begin now; if not, {@link #passTurn} hands out {@code later}. */
+  /**
+   * Tries to take a handshake slot for a new stream. If none is free, queues the callback for
+   * {@link #passTurn} to return.
+   */
   synchronized boolean takeTurn(Line line, Runnable later) {
     if (line.silent < MOST_SILENT) {
       line.silent++;
@@ -131,7 +147,10 @@ public final class ClientChannelPool {
     return false;
   }
 
-  /** A stream that had a turn has heard its hello, or ended: who has the turn now, or null. */
+  /**
+   * Releases a handshake slot. Returns the callback of the waiting stream that now holds it, or
+   * null.
+   */
   synchronized @Nullable Runnable passTurn(Line line) {
     Runnable next = line.waiting.poll();
     line.silent -= next == null ? 1 : 0;
@@ -142,17 +161,19 @@ public final class ClientChannelPool {
     return lines.get(line.address) != line;
   }
 
-  /** Its node has said hello. */
+  /** Clears the backoff after the node's hello has arrived. */
   synchronized void reached(Line line) {
     failed.remove(line.address);
   }
 
-  /** Streams that come get another connection; those that are on this one stay. */
+  /** Stops using the channel for new streams. Existing streams continue. */
   synchronized void retire(Line line) {
     lines.remove(line.address, line);
   }
 
-  /** The same, and not before a pause: nobody has answered on it. */
+  /**
+   * Retires a channel that failed to connect, and starts or extends the backoff for its address.
+   */
   synchronized void unreachable(Line line, String why) {
     if (lines.remove(line.address, line)) {
       Failed before = failed.remove(line.address);
@@ -167,7 +188,7 @@ public final class ClientChannelPool {
     }
   }
 
-  /** A stream is over; with the last one the connection is. */
+  /** Releases a stream's reference. The last release shuts the channel down. */
   public void leave(Line line) {
     synchronized (this) {
       if (--line.streams > 0) {

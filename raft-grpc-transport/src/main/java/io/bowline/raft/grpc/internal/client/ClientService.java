@@ -39,8 +39,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients: one stream for each, batches of requests in, batches of answers out in any order. A
- * client that does not read its answers is not read from either, so it can fill no memory here.
+ * The server side of one client's stream. It receives batches of requests and sends batches of
+ * replies in any order. If the client stops reading replies, this class stops reading requests,
+ * which bounds memory use.
+ *
+ * <p>gRPC callbacks run on the connection's event loop. Replies may be sent from any thread.
  */
 public final class ClientService extends ServerCall.Listener<byte[]>
     implements ReplySink, StreamSendBuffer.Exit<ClientReply> {
@@ -102,14 +105,14 @@ public final class ClientService extends ServerCall.Listener<byte[]>
       ClientRequestCodec.Received received = ClientRequestCodec.decode(bytes);
       ClientHello hello = received.hello();
       if (greeted == (hello != null)) {
-        throw new IOException(greeted ? "a second hello" : "requests came before the hello");
+        throw new IOException(greeted ? "duplicate hello" : "received requests before the hello");
       }
       if (hello == null || greet(hello)) {
         intake.came(received, bytes.length);
       }
     } catch (IOException e) {
       String reason = InputBounds.text(e);
-      warn("a client's message was not understood", reason);
+      warn("invalid message from a client", reason);
       end(Status.INVALID_ARGUMENT, reason);
     } catch (RuntimeException | Error e) {
       failed(e);
@@ -132,8 +135,8 @@ public final class ClientService extends ServerCall.Listener<byte[]>
   }
 
   /**
-   * The others are refused here: nothing of them reaches the host, whether it serves their group or
-   * not.
+   * Returns the authorized requests and refuses the rest. Unauthorized requests never reach the
+   * host, whether or not it serves their group.
    */
   private List<ClientRequest> allowed(List<ClientRequest> requests) {
     List<ClientRequest> allowed = new ArrayList<>(requests.size());
@@ -155,7 +158,7 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     return allowed;
   }
 
-  /** Whatever was thrown on this stream ends this stream, and nothing else. */
+  /** Closes this stream after an unexpected exception. Other streams are unaffected. */
   @Override
   public void failed(Throwable why) {
     String reason = InputBounds.text(why.toString());
@@ -173,17 +176,17 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     }
   }
 
-  /** False if the stream ends. */
+  /** Validates and answers the client's hello. Returns false if the stream was closed instead. */
   private boolean greet(ClientHello hello) {
     if (hello.getProtocol() != HelloValidator.PROTOCOL) {
       String reason =
-          "the client speaks protocol "
+          "the client uses protocol "
               + hello.getProtocol()
-              + ", "
+              + ", but "
               + context.local.node()
-              + " speaks "
+              + " uses "
               + HelloValidator.PROTOCOL
-              + ": bring both to one version";
+              + ": run compatible versions";
       warn("refused a client", reason);
       end(Status.FAILED_PRECONDITION, reason);
       return false;
@@ -193,7 +196,7 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     }
     maxReplyBytes = hello.getMaxReplyBytes();
     greeted = true;
-    call.sendMessage( // before any reply: none can have been asked for
+    call.sendMessage( // Safe to bypass the send buffer, because no replies exist yet.
         new OutgoingProtobuf(
             ReplyBatch.newBuilder()
                 .setHello(
@@ -246,7 +249,10 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     intake.answered(served, refused);
   }
 
-  /** What the client could not take would end its stream; it was done all the same. */
+  /**
+   * Replaces replies above the client's size limit with {@code Unknown}. Their requests were
+   * executed, but sending them would break the stream.
+   */
   private List<ClientReply> withinLimit(List<ClientReply> replies) {
     int limit = maxReplyBytes;
     for (ClientReply reply : replies) {
@@ -263,7 +269,7 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     return reply instanceof ClientReply.Done done && done.reply().length() > limit
         ? new ClientReply.Unknown(
             reply.id(),
-            "done at index "
+            "completed at index "
                 + done.index()
                 + ", but the reply of "
                 + done.reply().length()

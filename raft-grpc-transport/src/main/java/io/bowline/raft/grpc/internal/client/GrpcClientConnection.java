@@ -31,18 +31,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * One client's stream to one node. Many requests are in flight at once, and the answers come in any
- * order: a slow command holds up no other one. Each answer names its request by a number.
+ * One client's stream to one node. Many requests can be in flight, and replies are matched by
+ * request ID and may arrive in any order, so a slow command does not delay others. Thread-safe.
  */
 public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     implements ClientTransport.Connection, StreamSendBuffer.Exit<ClientRequest> {
 
   private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** A stream that is closed sooner says nothing of its connection. */
+  /** Minimum wait without a response before a closing stream treats its channel as dead. */
   private static final long SILENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Up to one frame of HTTP/2 a message is never seen by halves. */
+  /**
+   * A message up to this size fits in one HTTP/2 frame, so it is not counted as a large message.
+   */
   private static final int SMALL_BYTES = 16 << 10;
 
   /** The collaborators and limits that all connections of one client transport share. */
@@ -70,7 +72,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private volatile boolean open;
   private volatile int maxRequestBytes;
 
-  /** When this stream has first sent something behind the last word that came on its line. */
+  /** Time of this stream's first send since the channel last received anything. */
   private volatile long askedNanos = System.nanoTime();
 
   public GrpcClientConnection(
@@ -102,7 +104,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   private void dialLater(Metadata headers) {
     if (context.channels().isRetired(line)) {
-      abandon("its connection was given up");
+      abandon("the shared connection was abandoned");
     }
     start(headers);
   }
@@ -110,9 +112,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private void passTurn() {
     Runnable next = hasTurn.getAndSet(false) ? context.channels().passTurn(line) : null;
     if (next != null) {
-      context
-          .timer()
-          .after(0, next); // not here: where each fails at once, they would call each other
+      context.timer().after(0, next); // Avoids recursion if each stream fails immediately.
     }
   }
 
@@ -130,7 +130,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
       passTurn();
       return;
     }
-    call.request(Integer.MAX_VALUE); // answers to what was asked
+    call.request(Integer.MAX_VALUE); // Replies are bounded by the requests sent.
     call.sendMessage(
         new OutgoingProtobuf(
             ClientBatch.newBuilder()
@@ -150,8 +150,8 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   }
 
   /**
-   * A connection may die without a word. A stream that is given up while it waits has found that
-   * out for all, unless another one has heard the node meanwhile.
+   * Retires the channel if nothing has arrived on any of its streams since this stream began
+   * waiting. A TCP connection can die silently, and new streams should not reuse it.
    */
   private void retireIfSilent() {
     long asked = askedNanos;
@@ -174,7 +174,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
         listener.opened();
       }
       if (!received.replies().isEmpty()) {
-        outbox.hold(); // what the answers cause leaves as one message
+        outbox.hold(); // Batch the requests that these replies trigger.
         try {
           listener.replies(received.replies());
         } finally {
@@ -182,7 +182,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
         }
       }
     } catch (IOException e) {
-      call.cancel("a node's answer was not understood: " + e.getMessage(), e);
+      call.cancel("invalid reply from the node: " + e.getMessage(), e);
     }
   }
 
@@ -199,7 +199,10 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     return outbox.offerAll(batch);
   }
 
-  /** What the node could not take would end the stream for all: it is refused here. */
+  /**
+   * Refuses oversized requests locally and sends the rest. An oversized message would make the node
+   * close the whole stream.
+   */
   private boolean sendWithin(List<ClientRequest> batch) {
     List<ClientRequest> small = new ArrayList<>(batch.size());
     List<ClientReply> refused = new ArrayList<>(1);
@@ -245,17 +248,19 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     call.sendMessage(message);
     if (!open) {
       unsent(0);
-    } // it has ended meanwhile
+    } // The stream closed concurrently, so release its bytes.
   }
 
-  /** So much of this stream is in gRPC's buffer. */
+  /**
+   * Records how many of this stream's bytes gRPC is buffering, and resumes any unblocked streams.
+   */
   private void unsent(long bytes) {
     if (bytes != 0 || unsent.get() != 0) {
       line.unsent(bytes - unsent.getAndSet(bytes)).forEach(next -> context.timer().after(0, next));
     }
   }
 
-  /** Whatever was thrown on this stream ends this stream, and nothing else. */
+  /** Cancels this stream after an unexpected exception. Other streams are unaffected. */
   @Override
   public void failed(Throwable why) {
     call.cancel("requests could not be sent: " + InputBounds.text(why.toString()), why);
@@ -273,7 +278,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     boolean isUnreached =
         status.getCode() == Status.Code.UNAVAILABLE
             || status.getCode() == Status.Code.UNAUTHENTICATED;
-    if (isUnreached && !open) { // the next connection has the newest certificate
+    if (isUnreached && !open) { // A new connection will use the latest certificate.
 
       context.channels().unreachable(line, reason);
     } else if (status.getCode() == Status.Code.UNAVAILABLE) {
@@ -290,14 +295,14 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   private void abandon(String reason) {
     boolean started;
-    synchronized (call) { // a call must not be cancelled before it is started
+    synchronized (call) { // gRPC forbids cancelling a call before it has started.
       abandoned = true;
       started = dialled;
     }
     if (started) {
       call.cancel(reason, null);
     } else {
-      closed(reason + " before it was dialled");
+      closed(reason + " before the stream started");
     }
   }
 

@@ -12,17 +12,18 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Hands one stream's requests to the host, as many as are its share of the unanswered ones. The
- * rest of a message waits here, and the next message in gRPC's window: who asks for more than the
- * host does is not refused, which would cost as much as to serve it, but not read.
+ * Applies backpressure to one client stream. Requests are delivered to the host only up to the
+ * stream's share of unanswered requests. The rest of the current message waits here, and later
+ * messages wait in gRPC's flow-control window. Excess requests are delayed because refusing one
+ * costs as much as serving it.
  */
 final class RequestFlowControl {
-  /** What a request takes as objects. */
+  /** Estimated heap size of a decoded request. */
   private static final int REQUEST_BYTES = 160;
 
   /**
-   * So many refusals at once count as unanswered for a while: to be refused is no way around the
-   * share.
+   * A batch with at least this many refusals keeps counting as unanswered for a while, so that fast
+   * refusals do not let a client exceed its share.
    */
   private static final int MANY_REFUSALS = 8;
 
@@ -35,7 +36,7 @@ final class RequestFlowControl {
   private final Runnable read;
   private final LongSupplier replyBytes;
 
-  // Of the connection's thread.
+  // Confined to the connection's event loop.
   private List<ClientRequest> waiting = List.of();
   private int messageBytes;
 
@@ -45,7 +46,8 @@ final class RequestFlowControl {
   private boolean ended;
 
   /**
-   * {@code read} asks for the next message; {@code replyBytes} are those that wait for the client.
+   * {@code read} requests the next message from gRPC. {@code replyBytes} gives the size of the
+   * queued replies.
    */
   RequestFlowControl(
       AcceptedStream inbound,
@@ -61,7 +63,7 @@ final class RequestFlowControl {
     this.replyBytes = replyBytes;
   }
 
-  /** A message of that length. The connection's thread. */
+  /** Handles a decoded message of the given wire size. Runs on the connection's event loop. */
   void came(ClientRequestCodec.Received message, int bytes) {
     waiting = message.requests();
     messageBytes = bytes;
@@ -73,14 +75,15 @@ final class RequestFlowControl {
   }
 
   /**
-   * A client of ours opens one session on its stream: who asks for more than may wait is no client.
+   * Rate-limits open-session requests. RaftClient opens one session per stream, so a message with
+   * several that overflows the backlog gets its address banned.
    */
   private void pace(int openings) {
     long wait = inbound.visit.admission.origins.openings(inbound.visit.origin(), openings);
     if (wait == 0) {
       goOn();
     } else if (wait == AddressRateLimiter.OPENINGS_AHEAD_NANOS && openings > 1) {
-      inbound.visit.bar("more openings of sessions than are taken in 10 s");
+      inbound.visit.bar("too many open-session requests: the backlog exceeds 10 s");
     } else if (!isEnded()) {
       keepWaiting();
       inbound.visit.wire.schedule(
@@ -112,7 +115,10 @@ final class RequestFlowControl {
     read.run();
   }
 
-  /** How many go on now; if none, {@link #goOn} is called again when some may. */
+  /**
+   * Reserves capacity and returns how many requests may be delivered now. After a result of 0,
+   * {@link #goOn} runs again when there is capacity.
+   */
   private synchronized int take(int wanted) {
     int count = Math.min(wanted, share() - open);
     if (ended || count <= 0 || replyBytes.getAsLong() >= limits.clientReplyBytes()) {
@@ -136,7 +142,7 @@ final class RequestFlowControl {
     open += more;
   }
 
-  /** So many were answered, and so many refused. Any thread. */
+  /** Releases the capacity of requests that were served or refused. Thread-safe. */
   void answered(int served, int refused) {
     if (refused < MANY_REFUSALS) {
       resume(served + refused);
@@ -146,7 +152,7 @@ final class RequestFlowControl {
     }
   }
 
-  /** If it pauses, it goes on when half of each limit is free again. */
+  /** Releases capacity, and resumes a paused stream once it is at or below half of both limits. */
   private void resume(int over) {
     synchronized (this) {
       if (ended) {

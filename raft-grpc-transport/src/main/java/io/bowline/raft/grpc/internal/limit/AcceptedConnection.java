@@ -15,16 +15,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection that a host has accepted, and all that bounds it (docs/operations/security.md).
- * Confined to its own thread where nothing else is said.
+ * An incoming connection and the limits that apply to it: handshake deadlines, stream counts, frame
+ * rate and memory (docs/operations/security.md). A stream's <em>hello</em> is its first message,
+ * which identifies the caller. Stricter limits apply until the first hello.
+ *
+ * <p>Confined to the connection's event loop unless a method says otherwise.
  */
 public final class AcceptedConnection {
   static final Attributes.Key<AcceptedConnection> KEY = Attributes.Key.create("bowline.visit");
 
-  /** For handshake and hello together, and for the hello of each later stream. */
+  /** Timeout for the TLS handshake plus the first hello, and for the hello of each later stream. */
   static final long HELLO_SECONDS = 5;
 
-  /** Streams that have said no hello; before the first one, streams at all. */
+  /**
+   * Maximum open streams that have not sent a hello. Also limits the total number of streams opened
+   * before the connection's first hello.
+   */
   public static final int SILENT_STREAMS = 96;
 
   private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(HELLO_SECONDS);
@@ -32,12 +38,14 @@ public final class AcceptedConnection {
   private static final int RESERVE_STREAMS = 16;
   private static final long HOARD_BYTES = 8 << 20;
 
-  /** The socket under it. */
+  /** Controls the underlying socket and its event loop. */
   public interface Wire {
-    /** Later, on its thread. From any thread. */
+    /** Queues a task on the connection's event loop. Thread-safe. */
     void execute(Runnable task);
 
-    /** The same after so long, unless what is returned is run. From any thread. */
+    /**
+     * Runs a task on the event loop after a delay. Returns an action that cancels it. Thread-safe.
+     */
     Runnable schedule(long nanos, Runnable task);
 
     void reads(boolean on);
@@ -72,7 +80,7 @@ public final class AcceptedConnection {
     return token.origin();
   }
 
-  /** From its first stream on. Any thread. */
+  /** Returns the memory account, which exists once the first stream has opened. Thread-safe. */
   public ConnectionAccount account() {
     return Objects.requireNonNull(account);
   }
@@ -85,16 +93,16 @@ public final class AcceptedConnection {
     cancelEnd = wire.schedule(HELLO_NANOS, () -> close("no hello within " + HELLO_SECONDS + " s"));
   }
 
-  /** The handshake has taken a certificate that ends then. */
+  /** Records when the remote side's certificate expires. */
   void trustedUntil(Instant end) {
     trustedUntil = end;
   }
 
-  // ---- frames, before gRPC sees them
+  // ---- Frame checks, which run before gRPC sees the frame
 
   void frame(int type, int stream, int length) {
     if (!frames.frame(type, length)) {
-      sendAway("too many frames that carry nothing");
+      sendAway("too many HTTP/2 frames without payload");
     } else if (type == FrameRateLimiter.HEADERS) {
       opening = stream;
       if (!greeted && ++streamsBeforeHello > SILENT_STREAMS) {
@@ -109,7 +117,10 @@ public final class AcceptedConnection {
     bytesBeforeHello += greeted || type == FrameRateLimiter.HEADERS ? 0 : length;
   }
 
-  /** gRPC has seen all that came. */
+  /**
+   * Enforces the byte limit before the first hello. Call after gRPC has processed the received
+   * bytes.
+   */
   void read() {
     if (!greeted && bytesBeforeHello > BYTES_BEFORE_HELLO) {
       close("over 64 KiB before a hello");
@@ -117,8 +128,9 @@ public final class AcceptedConnection {
   }
 
   /**
-   * Whether a client holds much that is not handed on. Not in a room that is over its budget: there
-   * it has five seconds to end a message.
+   * Returns whether this is a client that holds many undelivered bytes and should be throttled.
+   * Always false while the pool is over budget, because the client then has only five seconds to
+   * complete a message.
    */
   boolean hoards() {
     return pool == admission.clients
@@ -126,16 +138,18 @@ public final class AcceptedConnection {
         && admission.clients.receivedBytes() <= admission.budget.bytes();
   }
 
-  // ---- streams
+  // ---- Streams
 
-  /** For the stream whose headers are being read; null if there is no room for it. */
+  /**
+   * Registers the stream whose headers are being read. Returns null if a stream limit is reached.
+   */
   @Nullable AcceptedStream open(ResourcePool in, Caller caller) throws AccessControl.Refused {
     if (pool == null) {
       pool = in;
       account = new ConnectionAccount(in, wire, this::stalls);
     }
     if (pool != in) {
-      throw new AccessControl.Refused("clients need a connection of their own");
+      throw new AccessControl.Refused("clients cannot share a connection with peers or operators");
     } else if (silent.size() >= SILENT_STREAMS) {
       bar("over " + SILENT_STREAMS + " streams without a hello");
     }
@@ -179,7 +193,10 @@ public final class AcceptedConnection {
     awaitHellos();
   }
 
-  /** That stream has said who it is; false if the connection was closed for want of room. */
+  /**
+   * Records a stream's hello. Returns false if the connection is closed, for example by the
+   * connection limit.
+   */
   boolean greeted(AcceptedStream stream) {
     if (silent.remove(stream)) {
       frames.refund();
@@ -190,9 +207,9 @@ public final class AcceptedConnection {
       greeted = enter(Objects.requireNonNull(pool));
       if (!greeted) {
         close(
-            "the budget of connections, "
+            "connection limit reached ("
                 + admission.budget.connections()
-                + " and a quarter for one address, is taken");
+                + " in total, a quarter of that per address)");
       } else if (!trustedUntil.equals(Instant.MAX)) {
         cancelEnd = wire.schedule(Certificates.nanosUntil(trustedUntil), this::expired);
       }
@@ -210,11 +227,13 @@ public final class AcceptedConnection {
     return true;
   }
 
-  /** In order: a reset would look like the death of this node. */
+  /**
+   * Closes the streams gracefully, because a reset would make peers think that this node has
+   * crashed.
+   */
   private void expired() {
     List.copyOf(streams.values())
-        .forEach(
-            stream -> stream.end("the certificate of this connection has expired: dial again"));
+        .forEach(stream -> stream.end("the certificate of this connection has expired: reconnect"));
     cancelEnd = wire.schedule(2 * TransportLimits.CLOSE_GRACE_NANOS, wire::close);
   }
 
@@ -229,27 +248,30 @@ public final class AcceptedConnection {
     }
   }
 
-  // ---- ends
+  // ---- Closing
 
-  /** A stream has ended on what cannot be read. Any thread. */
+  /** Penalizes the connection and its address for a malformed message. Thread-safe. */
   void faulty() {
     admission.origins.faulty(origin());
     wire.execute(
         () -> {
           if (!frames.fault()) {
-            sendAway("too many messages that cannot be read");
+            sendAway("too many malformed messages");
           }
         });
   }
 
-  /** It holds more than its share of a room that is full, and does not move. Any thread. */
+  /**
+   * Closes a connection that exceeds its share of a full pool and makes no progress. Thread-safe.
+   */
   private void stalls() {
     wire.execute(
         () -> {
           String why =
-              "it holds more than its share of the budget of bytes, and neither ends a message nor reads";
+              "the connection exceeds its share of the byte budget and is neither "
+                  + "completing messages nor reading replies";
           if (account().receivedBytes()
-              > admission.budget.bytes()) { // no client of ours sends as much at once
+              > admission.budget.bytes()) { // Bowline's own client never sends this much.
             bar(why);
           } else {
             close(why);
@@ -257,7 +279,10 @@ public final class AcceptedConnection {
         });
   }
 
-  /** A peer that is let in may come back at once: to err here would cost its group a member. */
+  /**
+   * Closes the connection and bans its address. Admitted peers and operators are not banned,
+   * because a false positive would cut a member off from its group.
+   */
   private void sendAway(String why) {
     if (greeted && pool == admission.reserve) {
       close(why);
@@ -266,11 +291,11 @@ public final class AcceptedConnection {
     }
   }
 
-  /** For what no mistake explains. */
+  /** Closes the connection and temporarily bans its address. Only for clearly abusive behavior. */
   public void bar(String why) {
     if (!closed) {
       admission.origins.bar(origin());
-      close(why + "; its address is barred for " + AddressRateLimiter.BARRED_SECONDS + " s");
+      close(why + "; the address is banned for " + AddressRateLimiter.BARRED_SECONDS + " s");
     }
   }
 
@@ -282,7 +307,7 @@ public final class AcceptedConnection {
     }
   }
 
-  /** The socket is closed; once. */
+  /** Releases all resources after the socket has closed. Called once. */
   void gone() {
     closed = true;
     cancelEnd.run();

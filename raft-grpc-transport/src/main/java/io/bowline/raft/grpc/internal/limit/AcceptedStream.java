@@ -4,11 +4,11 @@ import io.bowline.raft.grpc.Caller;
 import java.util.function.Consumer;
 
 /**
- * One stream of a {@link AcceptedConnection}: who speaks on it, and what it holds. The connection's
- * thread, where nothing else is said.
+ * One stream of an {@link AcceptedConnection}: its authenticated caller and the received bytes
+ * charged to it. Confined to the connection's event loop.
  */
 public final class AcceptedStream {
-  /** gRPC's flag and length before each message. */
+  /** Size of gRPC's message prefix: the compression flag and the length. */
   private static final int PREFIX_BYTES = 5;
 
   public final AcceptedConnection visit;
@@ -30,7 +30,7 @@ public final class AcceptedStream {
     return System.nanoTime() - openedNanos;
   }
 
-  /** How its service ends it in order. */
+  /** Sets the callback that closes the stream gracefully with a reason. */
   public void endsBy(Consumer<String> withReason) {
     ending = withReason;
   }
@@ -39,7 +39,9 @@ public final class AcceptedStream {
     ending.accept(reason);
   }
 
-  /** False if the connection was closed for want of room. */
+  /**
+   * Records the stream's hello. Returns false if the connection limit has closed the connection.
+   */
   public boolean greeted() {
     return visit.greeted(this);
   }
@@ -51,13 +53,15 @@ public final class AcceptedStream {
     }
   }
 
-  /** gRPC has handed over a message of that length. */
+  /** Releases the bytes of a message that gRPC has delivered. */
   void taken(int length) {
     received(-(length + PREFIX_BYTES));
     visit.account().recordProgress();
   }
 
-  /** Its service keeps so much of what came, in place of what it said before. */
+  /**
+   * Sets how many bytes the service still retains for this stream, replacing the previous value.
+   */
   public void keeps(long bytes) {
     if (bytes != kept) {
       received(bytes - kept);

@@ -10,19 +10,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The addresses from which connections come, and how many more may come from each. A connection
- * takes a token and gives it back with its hello: so tokens bound both the connections before their
- * hello and the rate of those that never say one, and who belongs here never runs out. An address
- * is known once somebody there has said hello, or was dialled as a peer; known ones have tokens of
- * their own, which strangers cannot use up. Safe from any thread.
+ * Limits connections, streams and new sessions per remote address.
+ *
+ * <p>A new connection takes a token and returns it when it sends its hello. The tokens therefore
+ * bound both the pending handshakes and the rate of connections that never complete one, while
+ * legitimate callers do not deplete them.
+ *
+ * <p>An address becomes <em>known</em> after a hello from it, or after this host connects to a peer
+ * there. Known addresses use a separate bucket that unknown addresses cannot drain. Thread-safe.
  */
 public final class AddressRateLimiter {
   static final long BARRED_SECONDS = 30;
   static final int OPENINGS_A_SECOND = 1_000;
 
-  /**
-   * For one address, and for all of a kind together: tokens, and how many come back in a second.
-   */
+  /** Token bucket capacity for one address. The refill rates below are in tokens per second. */
   private static final int TOKENS = 64;
 
   private static final int ALL_TOKENS = 256;
@@ -32,18 +33,23 @@ public final class AddressRateLimiter {
   private static final double KNOWN_RATE = 20;
   private static final double ALL_KNOWN_RATE = 100;
 
-  /** Of a stranger's tokens only so many are there at first, for each may cost a handshake. */
+  /**
+   * An unknown address starts with only this many tokens, because each may cost a TLS handshake.
+   */
   private static final int FIRST_TOKENS = 16;
 
   private static final int FAULT_TOKENS = 8;
 
-  /** So far ahead openings are given a time. */
+  /** Longest time that an open-session request may be scheduled ahead. */
   public static final long OPENINGS_AHEAD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long OPENING_NANOS = TimeUnit.SECONDS.toNanos(1) / OPENINGS_A_SECOND;
   private static final long SAVED_NANOS = 256 * OPENING_NANOS;
 
-  /** One address; of IPv6 one /64, which is what one machine gets. */
+  /**
+   * The limiter's state for one IPv4 address or one IPv6 /64 prefix, which a single machine may
+   * own.
+   */
   public static final class Origin {
     public final String name;
     private final TokenBucket tokens;
@@ -62,13 +68,15 @@ public final class AddressRateLimiter {
     }
   }
 
-  /** A connection's token, and where it goes back. */
+  /** A connection's token, with the address and the shared bucket to which it is returned. */
   record Token(Origin origin, TokenBucket ofAll) {}
 
   private final TransportBudget budget;
   private final LongSupplier clock;
 
-  /** Without TLS a connection costs a tenth. */
+  /**
+   * Multiplies the refill rates: 10 without TLS, where a connection costs about a tenth as much.
+   */
   private final double cheapness;
 
   private final Map<String, Origin> known = new LinkedHashMap<>(16, 0.75f, true);
@@ -92,19 +100,21 @@ public final class AddressRateLimiter {
         : HexFormat.of().formatHex(bytes, 0, 8).replaceAll("(....)", "$1:") + ":/64";
   }
 
-  /** For a connection that has just come. */
+  /**
+   * Takes a token for a new connection. Throws if the address is banned or no token is available.
+   */
   synchronized Token admit(String address) throws AccessControl.Refused {
     Origin origin = origin(address);
     long now = clock.getAsLong();
     TokenBucket ofAll = origin.isKnown ? allKnown : allStrangers;
     if (origin.barredUntilNanos - now > 0) {
-      throw new AccessControl.Refused("its address is barred");
+      throw new AccessControl.Refused("the address is temporarily banned");
     } else if (origin.tokens.level(cheapness * (origin.isKnown ? KNOWN_RATE : STRANGER_RATE), now)
         == 0) {
-      throw new AccessControl.Refused("too many from its address have said no hello");
+      throw new AccessControl.Refused("too many incomplete handshakes from this address");
     } else if (ofAll.level(cheapness * (origin.isKnown ? ALL_KNOWN_RATE : ALL_STRANGERS_RATE), now)
         == 0) {
-      throw new AccessControl.Refused("too many from all addresses have said no hello");
+      throw new AccessControl.Refused("too many incomplete handshakes from all addresses");
     }
     origin.tokens.add(-1);
     ofAll.add(-1);
@@ -128,14 +138,14 @@ public final class AddressRateLimiter {
     }
   }
 
-  /** Its connection has said hello. */
+  /** Returns the token of a connection that sent its hello, and marks the address as known. */
   synchronized void greeted(Token token) {
     token.origin().tokens.add(1);
     token.ofAll().add(1);
     know(token.origin());
   }
 
-  /** A peer answers there. */
+  /** Marks an address as known, because this host has connected to a peer there. */
   public synchronized void know(String address) {
     know(origin(address));
   }
@@ -149,12 +159,14 @@ public final class AddressRateLimiter {
     }
   }
 
-  /** From there came what cannot be read. */
+  /** Deducts tokens from an address that sent a malformed message. */
   synchronized void faulty(Origin origin) {
     origin.tokens.add(-FAULT_TOKENS);
   }
 
-  /** From there came what no mistake explains. Its connections that are open stay. */
+  /**
+   * Temporarily rejects new connections from an abusive address. Existing connections stay open.
+   */
   synchronized void bar(Origin origin) {
     origin.barredUntilNanos = clock.getAsLong() + TimeUnit.SECONDS.toNanos(BARRED_SECONDS);
     origin.isKnown = false;
@@ -163,14 +175,20 @@ public final class AddressRateLimiter {
     keep(strangers, origin);
   }
 
-  /** Counts a client's connection, 1 or -1; false if the address has its share. */
+  /**
+   * Adds 1 or -1 to the address's client connection count. Returns false if that would exceed its
+   * share.
+   */
   synchronized boolean connections(Origin origin, int more) {
     boolean fits = origin.connections + more <= budget.connections() / 4;
     origin.connections += fits ? more : 0;
     return fits;
   }
 
-  /** The same of a client's stream. */
+  /**
+   * Adds 1 or -1 to the address's client stream count. Returns false if that would exceed its
+   * share.
+   */
   synchronized boolean streams(Origin origin, int more) {
     boolean fits = origin.streams + more <= budget.streams() / 4 * 3;
     origin.streams += fits ? more : 0;
@@ -178,8 +196,9 @@ public final class AddressRateLimiter {
   }
 
   /**
-   * Gives so many openings of sessions from there their time, so that nobody has to ask twice: how
-   * long it is until then. {@link #OPENINGS_AHEAD_NANOS} if all that time is given away.
+   * Reserves time slots for {@code count} open-session requests, so that callers need not poll.
+   * Returns the nanoseconds to wait, or {@link #OPENINGS_AHEAD_NANOS} without reserving if the
+   * backlog is full.
    */
   public synchronized long openings(Origin origin, int count) {
     long now = clock.getAsLong();

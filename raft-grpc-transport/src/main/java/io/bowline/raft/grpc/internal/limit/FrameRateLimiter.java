@@ -3,9 +3,10 @@ package io.bowline.raft.grpc.internal.limit;
 import java.util.function.LongSupplier;
 
 /**
- * Bounds the frames of HTTP/2 (RFC 9113 §6) that carry nothing: each costs this side more than its
- * sender. Those that follow from work are free, such as the end of a stream or the acknowledgement
- * of bytes; the others come out of a bucket. One connection's thread.
+ * Rate-limits HTTP/2 frames (RFC 9113 §6) that have no application payload, because they cost the
+ * receiver more than the sender. Frames that result from real traffic, such as stream ends and
+ * window updates, are free. All others take a token from a bucket. Confined to the connection's
+ * event loop.
  */
 public final class FrameRateLimiter {
   public static final int DATA = 0;
@@ -21,8 +22,8 @@ public final class FrameRateLimiter {
   private static final int MOST_FLOW_FRAMES = 65_536;
 
   /**
-   * A message of gRPC has five bytes at least; a smaller frame is the rest of one, and is paid for
-   * by the frames before it.
+   * Minimum size of a gRPC message. A smaller DATA frame is the tail of a message and uses credit
+   * earned by earlier frames.
    */
   private static final int LEAST_DATA = 5;
 
@@ -36,7 +37,7 @@ public final class FrameRateLimiter {
     this.idle = new TokenBucket(IDLE_FRAMES, clock.getAsLong());
   }
 
-  /** False if it is one too many. */
+  /** Accounts for a received frame. Returns false if it exceeds the limit. */
   boolean frame(int type, int length) {
     if (type == DATA && length >= LEAST_DATA) {
       flows();
@@ -53,17 +54,17 @@ public final class FrameRateLimiter {
     return take(1);
   }
 
-  /** Bytes went one way or the other. */
+  /** Grants credit for flow-control frames after data was sent or received. */
   void flows() {
     flowFrames = Math.min(MOST_FLOW_FRAMES, flowFrames + 4);
   }
 
-  /** A stream was worth its headers. */
+  /** Returns the token that a legitimate stream's HEADERS frame took. */
   void refund() {
     idle.add(1);
   }
 
-  /** A stream has ended on what cannot be read; false if that is one too many. */
+  /** Charges the penalty for a malformed message. Returns false if it exceeds the limit. */
   boolean fault() {
     return take(FAULT_FRAMES);
   }

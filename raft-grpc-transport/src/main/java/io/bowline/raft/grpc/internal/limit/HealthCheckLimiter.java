@@ -11,8 +11,8 @@ import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Stands before gRPC's health service, which would take any number of watches and keep names of any
- * length.
+ * Limits the number of watches and the request size for gRPC's health service, which bounds
+ * neither.
  */
 public final class HealthCheckLimiter implements ServerInterceptor {
   public static final int MOST_WATCHES = 1_024;
@@ -34,7 +34,7 @@ public final class HealthCheckLimiter implements ServerInterceptor {
           call,
           AccessControl.Door.HEALTH,
           Status.ABORTED,
-          "there are " + MOST_WATCHES + " watches");
+          "limit of " + MOST_WATCHES + " health watches reached");
     }
     return admission
         .<A, B>guard(
@@ -55,13 +55,13 @@ public final class HealthCheckLimiter implements ServerInterceptor {
       this.counts = counts;
       open.addAndGet(counts);
       inbound.endsBy(
-          inbound.visit::close); // its call is the health service's, and of other threads
+          inbound.visit::close); // The health service owns the call, so close the socket.
     }
 
     @Override
     public void onMessage(A question) {
       if (((MessageLite) question).getSerializedSize() > MOST_BYTES) {
-        inbound.visit.close("it asks for the health of a name of over " + MOST_BYTES + " bytes");
+        inbound.visit.close("health check request exceeds " + MOST_BYTES + " bytes");
       } else if (inbound.greeted()) {
         super.onMessage(question);
       }

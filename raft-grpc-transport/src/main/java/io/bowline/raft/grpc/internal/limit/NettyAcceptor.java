@@ -12,13 +12,15 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 
 /**
- * Sees each connection before gRPC has spent anything on it: closes it, or puts TLS and a {@link
- * NettyFrameInspector} before gRPC. The acceptor's thread.
+ * Filters new connections before gRPC allocates anything for them. It either closes the connection
+ * or installs TLS and a {@link NettyFrameInspector} ahead of gRPC. Runs on the acceptor thread.
  */
 @SuppressWarnings("FutureReturnValueIgnored")
-public // nobody waits for a pause
-final class NettyAcceptor extends ChannelInboundHandlerAdapter {
-  /** Even to close costs: after so many it pauses, and the kernel's queue holds the flood. */
+public final class NettyAcceptor extends ChannelInboundHandlerAdapter {
+  /**
+   * Accepting pauses briefly after this many refusals, because even closing a socket costs CPU. The
+   * kernel's accept queue absorbs a flood meanwhile.
+   */
   private static final int REFUSALS = 16;
 
   private static final long PAUSE_MILLIS = 4;
@@ -52,7 +54,7 @@ final class NettyAcceptor extends ChannelInboundHandlerAdapter {
       }
       connection.pipeline().addLast(guard);
     } catch (AccessControl.Refused | RuntimeException refused) {
-      connection.unsafe().closeForcibly(); // it has no thread yet
+      connection.unsafe().closeForcibly(); // The channel has no event loop yet.
       admission.warnings.warnInSum("refused a connection", address, InputBounds.text(refused));
       if (++refusals % REFUSALS == 0) {
         pause(context, PAUSE_MILLIS);
@@ -62,10 +64,10 @@ final class NettyAcceptor extends ChannelInboundHandlerAdapter {
     context.fireChannelRead(connection);
   }
 
-  /** Such as that no descriptor is left. */
+  /** Pauses after a failed accept, for example when file descriptors are exhausted. */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    admission.warnings.warnInSum("no connection is accepted", InputBounds.text(cause));
+    admission.warnings.warnInSum("failed to accept a connection", InputBounds.text(cause));
     pause(context, FAILED_PAUSE_MILLIS);
   }
 

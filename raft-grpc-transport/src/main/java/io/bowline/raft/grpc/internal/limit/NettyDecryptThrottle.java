@@ -8,15 +8,15 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Before TLS on a connection that was accepted. To decrypt is dear, and what never becomes a
- * message is bounded by no share of requests: a connection that hoards gets an eighth of its
- * thread's time.
+ * Limits a connection that holds many undelivered bytes to an eighth of its event loop's time.
+ * Decryption is expensive, and the request limits do not cover bytes that never complete a message.
+ * This handler precedes TLS in the pipeline.
  */
 final class NettyDecryptThrottle extends ChannelInboundHandlerAdapter {
   private static final long SLICE_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
   private static final int RESTS_TIMES = 7;
 
-  /** A pause of the collector is nobody's work. */
+  /** Caps the pause, so that a GC pause is not charged to the connection as work. */
   private static final long LONGEST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final BooleanSupplier hoards;
@@ -24,7 +24,7 @@ final class NettyDecryptThrottle extends ChannelInboundHandlerAdapter {
   private final LongSupplier clock;
   private long workedNanos;
 
-  /** {@code rest} has the connection not read for so many nanoseconds. */
+  /** The second callback pauses reads on the connection for the given number of nanoseconds. */
   NettyDecryptThrottle(BooleanSupplier hoards, LongConsumer rest, LongSupplier clock) {
     this.hoards = hoards;
     this.rest = rest;

@@ -23,23 +23,27 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Between TLS and gRPC on a connection that was accepted: tells its {@link AcceptedConnection} the
- * header of each frame before gRPC sees the frame. It copies nothing. Bytes go on in pieces only
- * around the frames that open a stream, so that the visit knows the number of the stream that gRPC
- * then starts, which gRPC does not tell.
+ * Reports each HTTP/2 frame header to the {@link AcceptedConnection} before gRPC sees the frame. It
+ * sits between TLS and gRPC and copies no payload. Buffers are split around frames that open a
+ * stream, so that the connection knows the ID of the stream that gRPC is starting; gRPC does not
+ * expose it.
  *
- * <p>To open a stream is the dearest thing that a few bytes can ask for. Once a connection has kept
- * its thread with that for a millisecond, it rests twice as long, and others are served.
+ * <p>Opening a stream is expensive for the few bytes that request it. After a connection has spent
+ * a millisecond of its event loop on that, it is paused for twice as long so that other connections
+ * are served.
  */
 @SuppressWarnings("FutureReturnValueIgnored")
-public // a close ends in channelInactive
-final class NettyFrameInspector extends ChannelDuplexHandler implements AcceptedConnection.Wire {
+public final class NettyFrameInspector extends ChannelDuplexHandler
+    implements AcceptedConnection.Wire {
   private static final int PREFACE_BYTES = 24;
   private static final int HEADER_BYTES = 9;
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long LONGEST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** The one whose bytes gRPC reads on this thread, as long as gRPC has not called it ready. */
+  /**
+   * The inspector that is passing bytes to gRPC on this thread. Set only until gRPC calls {@code
+   * transportReady}, which has no other way to find it.
+   */
   private static final ThreadLocal<@Nullable NettyFrameInspector> UNREADY = new ThreadLocal<>();
 
   private final Channel channel;
@@ -53,10 +57,10 @@ final class NettyFrameInspector extends ChannelDuplexHandler implements Accepted
   private boolean paused;
   private boolean rests;
 
-  /** Read, and not looked at while it rests. */
+  /** Buffers received while throttled and not yet scanned. */
   private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(0);
 
-  /** When this turn of reading has met its first new stream. */
+  /** Time at which the current read cycle saw its first new stream; null if it has seen none. */
   private @Nullable Long openingSince;
 
   NettyFrameInspector(
@@ -71,7 +75,10 @@ final class NettyFrameInspector extends ChannelDuplexHandler implements Accepted
     this.visit = new AcceptedConnection(admission, token, this);
   }
 
-  /** Gives each call its visit, and its session of TLS. */
+  /**
+   * Returns a filter that adds the {@link AcceptedConnection} and the TLS session to each call's
+   * attributes.
+   */
   public static ServerTransportFilter attributes() {
     return new ServerTransportFilter() {
       @Override
@@ -147,7 +154,10 @@ final class NettyFrameInspector extends ChannelDuplexHandler implements Accepted
     }
   }
 
-  /** Before the frame that begins at that place. */
+  /**
+   * Forwards the bytes before offset {@code at}, a frame boundary, and holds the remainder during a
+   * pause.
+   */
   private void rest(ChannelHandlerContext context, ByteBuf in, int at, long tookNanos) {
     ByteBuf before = in.readRetainedSlice(at - in.readerIndex());
     held.addFirst(in);
@@ -157,7 +167,7 @@ final class NettyFrameInspector extends ChannelDuplexHandler implements Accepted
     handOn(context, before);
   }
 
-  /** What stands before TLS. */
+  /** Creates the throttle to install ahead of the TLS handler. */
   NettyDecryptThrottle pace() {
     return new NettyDecryptThrottle(visit::hoards, this::rest, System::nanoTime);
   }
@@ -181,7 +191,7 @@ final class NettyFrameInspector extends ChannelDuplexHandler implements Accepted
     reads(!paused);
   }
 
-  /** Its header ends with the byte at that place. */
+  /** Handles a complete frame header, whose last byte is at {@code lastOfHeader}. */
   private void frame(ChannelHandlerContext context, ByteBuf in, int lastOfHeader) {
     int type = header.get(3);
     if (opensStream || type == FrameRateLimiter.HEADERS) {
@@ -209,7 +219,10 @@ final class NettyFrameInspector extends ChannelDuplexHandler implements Accepted
     }
   }
 
-  /** gRPC asks for more after each read, whatever the channel is set to. */
+  /**
+   * Suppresses reads while paused. gRPC requests more data after each read even if auto-read is
+   * off.
+   */
   @Override
   public void read(ChannelHandlerContext context) {
     if (!paused && !rests) {
@@ -229,9 +242,7 @@ final class NettyFrameInspector extends ChannelDuplexHandler implements Accepted
         && end.cause() != null
         && !visit.isClosed()) {
       visit.admission.warnings.warnInSum(
-          "a connection ended in its handshake of TLS",
-          visit.origin().name,
-          gate.failedHandshake(end.cause()));
+          "TLS handshake failed", visit.origin().name, gate.failedHandshake(end.cause()));
     }
     context.fireUserEventTriggered(event);
   }
@@ -261,7 +272,10 @@ final class NettyFrameInspector extends ChannelDuplexHandler implements Accepted
     channel.config().setAutoRead(on && !rests);
   }
 
-  /** Past gRPC, which would wait for its streams, and past TLS, which would for its last word. */
+  /**
+   * Closes the socket immediately. Bypasses gRPC, which would wait for its streams, and TLS, which
+   * would wait to flush close_notify.
+   */
   @Override
   public void close() {
     ChannelHandlerContext first = channel.pipeline().firstContext();

@@ -92,9 +92,9 @@ public final class StreamAdmission {
                 call,
                 door,
                 Status.ABORTED,
-                "the budget of streams, "
+                "stream limit reached ("
                     + budget.streams()
-                    + " and three quarters for one address, is taken")
+                    + " in total, three quarters of that per address)")
             : new AccountingListener<>(service.serve(call, headers, inbound), inbound);
       } catch (AccessControl.Refused refused) {
         return reject(call, door, Status.UNAUTHENTICATED, String.valueOf(refused.getMessage()));

@@ -1,26 +1,32 @@
 package io.bowline.raft.grpc.internal.limit;
 
-/** Tokens that come back with time, up to a limit. One thread at a time. */
+/** A token bucket whose refill rate is supplied by the caller. Not thread-safe. */
 final class TokenBucket {
   private final double most;
   private double tokens;
   private long filledNanos;
 
-  /** A full one. */
+  /** Creates a full bucket. */
   TokenBucket(int most, long nowNanos) {
     this.most = most;
     this.tokens = most;
     this.filledNanos = nowNanos;
   }
 
-  /** The whole tokens in it, where so many have come each second since it was asked last. */
+  /**
+   * Refills the bucket for the time since the last call, and returns the available tokens, rounded
+   * down.
+   */
   int level(double perSecond, long nowNanos) {
     add((nowNanos - filledNanos) * 1e-9 * perSecond);
     filledNanos = nowNanos;
     return Math.max(0, (int) tokens);
   }
 
-  /** Below 0 to take some; what is not there is owed. */
+  /**
+   * Adds tokens, or takes them if the delta is negative. The bucket can go into debt by up to its
+   * capacity.
+   */
   void add(double more) {
     tokens = Math.max(-most, Math.min(most, tokens + more));
   }

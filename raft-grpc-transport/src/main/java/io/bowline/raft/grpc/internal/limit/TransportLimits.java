@@ -5,13 +5,14 @@ import io.bowline.raft.grpc.internal.wire.ConnectionKind;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The bounds on what waits in a transport, in bytes.
+ * The queue and resource limits of a transport.
  *
- * @param controlQueueBytes votes and heartbeats that wait for one peer; more are dropped
- * @param entriesQueueBytes entries, or parts of snapshots, that wait for one peer; more are dropped
- * @param clientReplyBytes answers that wait for one client; above it its requests are not read
- * @param budget of all connections together
- * @param clientRequests requests of one client that may be unanswered; more are not read
+ * @param controlQueueBytes limit on votes and heartbeats queued for one peer; the excess is dropped
+ * @param entriesQueueBytes limit on entries or snapshot chunks queued for one peer; the excess is
+ *     dropped
+ * @param clientReplyBytes limit on replies queued for one client; above it, reading pauses
+ * @param clientRequests limit on one client's unanswered requests; above it, reading pauses
+ * @param budget limits for all connections together
  */
 public record TransportLimits(
     long controlQueueBytes,
@@ -19,7 +20,7 @@ public record TransportLimits(
     long clientReplyBytes,
     int clientRequests,
     TransportBudget budget) {
-  /** Small messages that wait for a stream leave together, up to so many bytes. */
+  /** Queued messages are combined into one gRPC message of up to this size. */
   public static final int BATCH_BYTES = 64 << 10;
 
   /** Time that a gracefully closing stream has to send its remaining messages. */

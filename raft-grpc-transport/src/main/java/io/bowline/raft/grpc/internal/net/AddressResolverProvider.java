@@ -25,13 +25,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves {@code host:port} for gRPC. Each address that {@link HostPort} reads can be dialled,
- * IPv6 literals and names with an underscore too, which gRPC's own resolver takes for no URI. A
- * name is looked up on a thread of its own, one look-up of a name at a time, so that a name server
- * that never answers keeps a thread for each name that it was asked for, and nobody waits.
+ * Resolves {@code host:port} for gRPC. It accepts every address that {@link HostPort} parses,
+ * including IPv6 literals and names with underscores, which gRPC's resolver rejects.
+ *
+ * <p>Each lookup runs on its own thread, with at most one lookup per name in flight. An
+ * unresponsive DNS server therefore ties up one thread per name and blocks nothing else.
  */
 public final class AddressResolverProvider extends NameResolverProvider {
-  /** Asks the system; may block. */
+  /** Resolves a host name. May block. */
   @FunctionalInterface
   public interface LookUp {
     InetAddress[] addresses(String host) throws UnknownHostException;
@@ -53,7 +54,7 @@ public final class AddressResolverProvider extends NameResolverProvider {
 
   private static final AtomicInteger LOOK_UPS = new AtomicInteger();
 
-  /** What a test puts in the place of the system. */
+  /** The system resolver. Tests replace it. */
   public static volatile LookUp system = InetAddress::getAllByName;
 
   static {
@@ -68,7 +69,7 @@ public final class AddressResolverProvider extends NameResolverProvider {
       return new URI(SCHEME, "", "/" + address, loopbackOnly ? LOOPBACK_QUERY : null, null)
           .toString();
     } catch (URISyntaxException e) {
-      throw new IllegalArgumentException("address '" + address + "' cannot be dialled", e);
+      throw new IllegalArgumentException("address '" + address + "' is not a valid gRPC target", e);
     }
   }
 
@@ -128,7 +129,7 @@ public final class AddressResolverProvider extends NameResolverProvider {
                       tell(listener, found, failure);
                     }
                   });
-      assert told != null; // the listener hears of failures too
+      assert told != null; // The future is unused because the listener also receives failures.
     }
 
     private void tell(
@@ -137,13 +138,16 @@ public final class AddressResolverProvider extends NameResolverProvider {
       if (found != null) {
         result.setAddressesOrError(StatusOr.fromValue(inTurn(found)));
       } else {
-        String why = failure == null ? "none was found" : InputBounds.text(failure);
+        String why = failure == null ? "the lookup returned no result" : InputBounds.text(failure);
         result.setAddressesOrError(StatusOr.fromStatus(DnsFailureLog.status(where, why)));
       }
       listener.onResult(result.build());
     }
 
-    /** An attempt may end before all of them were tried: each begins with another one. */
+    /**
+     * Rotates the addresses on each lookup, because a connection attempt may time out before it has
+     * tried them all.
+     */
     private List<EquivalentAddressGroup> inTurn(InetAddress[] found) {
       List<InetAddress> turned = new ArrayList<>(Arrays.asList(found));
       Collections.rotate(turned, Math.floorMod(LOOK_UPS.getAndIncrement(), found.length));

@@ -9,17 +9,20 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says once a minute, with a count, that a name does not resolve. gRPC says it at each attempt,
- * through {@code java.util.logging}: those of its lines are dropped, and no others.
+ * Logs DNS failures at most once a minute per address, with a count. It also filters out the {@code
+ * java.util.logging} warning that gRPC writes for each of these failures, leaving other records
+ * alone.
  */
 public final class DnsFailureLog implements Filter {
-  /** Held, for a logger that nobody holds forgets its filter. */
+  /**
+   * A strong reference, because an unreferenced logger is garbage-collected along with its filter.
+   */
   private static final Logger GRPC = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
   private static final ThrottledWarnings WARNINGS =
       new ThrottledWarnings(GuardedLogger.of(DnsFailureLog.class), System::nanoTime);
 
-  /** Marks a status as one of ours. */
+  /** Marks a status as created by this class, so that the filter can recognize it. */
   private static final class Unresolved extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -34,17 +37,21 @@ public final class DnsFailureLog implements Filter {
     this.before = before;
   }
 
-  /** Why nobody can be dialled there; told to the log, too. */
+  /** Logs a failed lookup and returns the status to report to gRPC. */
   static Status status(HostPort where, String why) {
     install();
-    // Not by the resolver's reason: it has other words when the JVM remembers the failure.
-    WARNINGS.warn("a name does not resolve", where, "no address is known for it");
+    // Use a fixed reason, so that repeats are throttled. The resolver's text differs for cached
+    // failures.
+    WARNINGS.warn("a name does not resolve", where, "DNS lookup failed");
     return Status.UNAVAILABLE
-        .withDescription("no address of " + where + " is known: " + why)
+        .withDescription("no address found for " + where + ": " + why)
         .withCause(new Unresolved());
   }
 
-  /** Each time, for whoever configures logging may have replaced it. */
+  /**
+   * Installs the filter. Called on every failure, because reconfiguring logging may have replaced
+   * it.
+   */
   private static synchronized void install() {
     Filter now = GRPC.getFilter();
     if (!(now instanceof DnsFailureLog)) {

@@ -7,15 +7,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * gRPC writes to java.util.logging, a stack trace for each fault of a stranger's. What it writes on
- * the threads of a host goes to that host's log instead, in one line and bounded; other users of
- * gRPC in this process keep their lines.
+ * Redirects gRPC's {@code java.util.logging} warnings on a host's threads to that host's log, as
+ * rate-limited single lines. Otherwise any remote caller could trigger a stack trace per malformed
+ * message. Other users of gRPC in the process are unaffected.
  */
 final class GrpcLogBridge {
   private static final String NETTY = "io.grpc.netty.shaded.io.grpc.netty.";
   private static final ThreadLocal<@Nullable ThrottledWarnings> OF_THREAD = new ThreadLocal<>();
 
-  /** Held here, for a logger that nobody holds is collected with its filter. */
+  /**
+   * Strong references, because an unreferenced logger is garbage-collected along with its filter.
+   */
   private static final List<java.util.logging.Logger> LOGGERS =
       Stream.of(
               NETTY + "NettyServerHandler",
@@ -40,7 +42,7 @@ final class GrpcLogBridge {
 
   private GrpcLogBridge() {}
 
-  /** From now on the lines of this thread go there. */
+  /** Redirects the current thread's gRPC log records to {@code warnings}. */
   static void divert(ThrottledWarnings warnings) {
     OF_THREAD.set(warnings);
   }

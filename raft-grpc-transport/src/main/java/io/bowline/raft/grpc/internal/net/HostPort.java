@@ -8,9 +8,12 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
-/** An address as people write it: {@code host:port}, {@code 10.0.0.7:4000}, {@code [::1]:4000}. */
+/** A parsed {@code host:port} address, such as {@code 10.0.0.7:4000} or {@code [::1]:4000}. */
 public record HostPort(String host, int port) {
-  /** Reads it; throws IllegalArgumentException that names what and value. */
+  /**
+   * Parses an address. Throws an IllegalArgumentException that names the field and value if it is
+   * malformed.
+   */
   public static HostPort parse(String what, String text) {
     try {
       HostAndPort parsed = HostAndPort.fromString(text);
@@ -29,7 +32,10 @@ public record HostPort(String host, int port) {
     }
   }
 
-  /** Reads a setting; notes what is wrong with it, and returns null then or if it is not set. */
+  /**
+   * Parses an optional setting. Returns null if it is unset or malformed, and adds any error to
+   * {@code problems}.
+   */
   public static @Nullable HostPort parse(String field, @Nullable String text, Problems problems) {
     try {
       return text == null ? null : parse(field, text);
@@ -39,12 +45,12 @@ public record HostPort(String host, int port) {
     }
   }
 
-  /** Where to bind. */
+  /** Resolves the host to a socket address. May block on DNS. */
   public InetSocketAddress resolve() throws UnknownHostException {
     return new InetSocketAddress(InetAddress.getByName(host), port);
   }
 
-  /** Whether it stands for all addresses of this machine: nobody can dial it. */
+  /** Returns whether this is a wildcard such as {@code 0.0.0.0}, which cannot be advertised. */
   public boolean isWildcard() {
     return InetAddresses.isInetAddress(host) && InetAddresses.forString(host).isAnyLocalAddress();
   }

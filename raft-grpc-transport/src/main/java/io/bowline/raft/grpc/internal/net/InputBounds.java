@@ -5,31 +5,34 @@ import io.bowline.raft.model.Message;
 import java.io.IOException;
 
 /**
- * Bounds numbers and texts from outside before they reach arithmetic, the disk or a log line. Each
- * failure names the field and ends the stream.
+ * Validates numbers and text from the network before they reach arithmetic, the disk or a log line.
+ * A failed check throws an IOException that names the field, and the caller closes the stream.
  */
 public final class InputBounds {
-  /** No term, index, round or time is larger: whatever is added to it does not wrap. */
+  /** Maximum term, index, round or time. Leaves enough headroom that additions cannot overflow. */
   public static final long LARGEST = Message.MAX_NUMBER;
 
-  /** Packets, requests or replies of one message: what they take in memory is many times larger. */
+  /**
+   * Maximum packets, requests or replies per message. They take much more space decoded than on the
+   * wire.
+   */
   public static final int ITEMS = 4_096;
 
   /** Maximum number of groups on one peer stream. */
   public static final int MAX_GROUPS = 1 << 16;
 
-  /** Term runs of one append reply. */
+  /** Maximum number of term runs in one AppendReply. */
   public static final int RUNS = 64;
 
-  /** A Raft message without entries. */
+  /** Maximum size of a Raft message that carries no entries. */
   public static final int MESSAGE_BYTES = 8 << 10;
 
-  /** Whatever belongs to a handshake: a founding record of 64 members is the largest. */
+  /** Maximum size of a handshake or host message. A bootstrap membership of 64 members must fit. */
   public static final int WORD_BYTES = 512 << 10;
 
   /**
-   * The largest message that is taken, whatever the batches of this host: one frame of the format's
-   * maximum is always sent alone, and its headers take less than the rest.
+   * Maximum size of an incoming gRPC message, independent of this host's batch settings. It fits
+   * one entry of the maximum size, which is always sent alone, plus headers.
    */
   public static final int INBOUND_BYTES = Frame.MAX_PAYLOAD_BYTES + (64 << 10);
 
@@ -38,7 +41,7 @@ public final class InputBounds {
 
   private InputBounds() {}
 
-  /** Numbers on the wire are unsigned and of 64 bits, ours end below 2^62. */
+  /** Checks that an unsigned 64-bit wire value is below 2^62, and returns it. */
   public static long number(String field, long value) throws IOException {
     if (value < 0 || value > LARGEST) {
       throw new IOException(field + "=" + Long.toUnsignedString(value) + " is not below 2^62");
@@ -46,15 +49,15 @@ public final class InputBounds {
     return value;
   }
 
-  /** A number that begins with 1. */
+  /** Like {@link #number}, but also rejects 0. */
   public static long ordinal(String field, long value) throws IOException {
     if (value == 0) {
-      throw new IOException(field + "=0 is none: it begins with 1");
+      throw new IOException(field + "=0 is invalid: it must be at least 1");
     }
     return number(field, value);
   }
 
-  /** 32 bits, of which ours use 31. */
+  /** Checks that an unsigned 32-bit wire value fits in a non-negative int, and returns it. */
   public static int small(String field, int value) throws IOException {
     if (value < 0) {
       throw new IOException(field + "=" + Integer.toUnsignedString(value) + " is over 2^31");
@@ -62,28 +65,30 @@ public final class InputBounds {
     return value;
   }
 
-  /** A count or a length with a limit of its own. */
+  /** Checks that a count or length is between 0 and {@code limit}. */
   public static void atMost(String field, long value, long limit) throws IOException {
     if (value < 0 || value > limit) {
       throw new IOException(field + "=" + value + " is over the limit of " + limit);
     }
   }
 
-  /** A name that may be quoted: its letters are looked at by the type that it becomes. */
+  /**
+   * Checks the length of a name, so that it is safe to quote. The ID type validates its characters.
+   */
   public static String name(String field, String text) throws IOException {
     if (text.length() > NAME_LENGTH) {
       throw new IOException(
           field
               + " '"
               + text(text.substring(0, NAME_LENGTH))
-              + "' goes on after "
+              + "' is longer than "
               + NAME_LENGTH
               + " characters");
     }
     return text;
   }
 
-  /** What others say, as it may stand in a log: of one line, and not too long. */
+  /** Makes untrusted text safe to log by truncating it and replacing control characters. */
   public static String text(String said) {
     String cut = said.length() <= TEXT_LENGTH ? said : said.substring(0, TEXT_LENGTH) + "…";
     StringBuilder line = null;
@@ -96,7 +101,7 @@ public final class InputBounds {
     return line == null ? cut : line.toString();
   }
 
-  /** What was thrown, in such words. */
+  /** Returns the exception's sanitized message, or its class name if it has no message. */
   public static String text(Throwable thrown) {
     String message = thrown.getMessage();
     return text(message == null ? thrown.getClass().getName() : message);

@@ -19,13 +19,14 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads of a host's connections: one for each processor, which accepted and dialled ones
- * share; one that accepts; and one for the arithmetic of handshakes, so that neither a flood of
- * connections nor their handshakes keep a heartbeat waiting.
+ * The network threads of a host. Incoming and outgoing connections share one worker per processor.
+ * Accepting and TLS handshakes each have a separate thread, so that a connection flood cannot delay
+ * heartbeats.
+ *
+ * <p>Uses Netty's deprecated event loop groups, because every supported gRPC version has them.
  */
 @SuppressWarnings("deprecation")
-public // these groups are the ones that all supported versions of gRPC have
-final class NettyEventLoops {
+public final class NettyEventLoops {
   private static final boolean EPOLL = Epoll.isAvailable();
 
   public final EventLoopGroup acceptor;
@@ -64,7 +65,10 @@ final class NettyEventLoops {
         .channelType(EPOLL ? EpollSocketChannel.class : NioSocketChannel.class);
   }
 
-  /** Does not wait; channels that were shut down just now still need the workers for a moment. */
+  /**
+   * Starts shutdown without waiting. The workers get a quiet period so that closing channels can
+   * finish.
+   */
   @SuppressWarnings("FutureReturnValueIgnored")
   public void close() {
     acceptor.shutdownGracefully(0, 5, TimeUnit.SECONDS);

@@ -3,7 +3,10 @@ package io.bowline.raft.grpc.internal.net;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/** The pause before the next attempt: it doubles up to the longest one, less up to half of it. */
+/**
+ * Exponential backoff with jitter. The delay doubles up to a maximum, and is randomly reduced by up
+ * to half. Thread-safe.
+ */
 public final class ReconnectBackoff {
   private static final long FIRST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   public static final long SHORTEST_NANOS = FIRST_NANOS / 2;
@@ -13,7 +16,7 @@ public final class ReconnectBackoff {
   private final long longestNanos;
   private long nanos;
 
-  /** Of a peer: 50 ms to 2 s. */
+  /** Creates the backoff for peer connections: 50 ms to 2 s. */
   public ReconnectBackoff() {
     this(FIRST_NANOS, LONGEST_NANOS);
   }
@@ -24,14 +27,17 @@ public final class ReconnectBackoff {
     this.nanos = firstNanos;
   }
 
-  /** The next pause. Jittered, so that nodes that lost each other at once do not dial at once. */
+  /**
+   * Returns the next delay. Jitter keeps nodes that disconnected together from reconnecting
+   * together.
+   */
   public synchronized long nextNanos() {
     long pause = ThreadLocalRandom.current().nextLong(nanos / 2, nanos + 1);
     nanos = Math.min(nanos * 2, longestNanos);
     return pause;
   }
 
-  /** The other side is there: begin anew. */
+  /** Restarts from the initial delay. */
   public synchronized void reset() {
     nanos = firstNanos;
   }

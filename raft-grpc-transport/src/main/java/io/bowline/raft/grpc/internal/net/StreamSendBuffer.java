@@ -8,37 +8,43 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that wait for one stream, bounded in bytes. The first thread that offers one while
- * the stream is ready drains for all: gRPC's calls are serialised by the {@code draining} flag, no
- * lock is held while they run, and what came meanwhile leaves as one message.
+ * The send queue of one gRPC stream, bounded in bytes.
  *
- * @param <T> what is sent
+ * <p>Thread-safe. The first thread that offers an item while the stream is ready drains the queue
+ * for all threads. The {@code draining} flag serializes the sends, so no lock is held during them.
+ * Items queued meanwhile are combined into the next message.
+ *
+ * @param <T> the item type
  */
 public final class StreamSendBuffer<T> {
   /**
-   * gRPC's threshold for our streams: they are ready when nothing at all waits in its buffer. What
-   * comes while one message is on its way to the socket thus leaves as the next one; measured, with
-   * 64 requests outstanding that came one by one: 3 to 4 times as many as by the default of 32 KiB.
+   * gRPC's on-ready threshold. With 1, a stream is ready only when gRPC's buffer is empty, so items
+   * are batched while a write is in progress. With 64 outstanding requests submitted individually,
+   * this gave 3 to 4 times the throughput of the default 32 KiB.
    */
   public static final int READY_BYTES = 1;
 
-  /** Less than this waits for the end of the {@link DeferredWakeups} in which it is offered. */
+  /**
+   * While less than this is queued, sending is deferred to the end of the current {@link
+   * DeferredWakeups} scope.
+   */
   private static final int BURST_BYTES = 64 << 10;
 
-  /** Where it leaves; called by one thread at a time. */
+  /** The stream that the buffer drains into. Called by one thread at a time. */
   public interface Exit<T> {
-    /** Whether a message would leave soon and not wait in gRPC's own unbounded buffer. */
+    /** Returns whether a message can be sent now without piling up in gRPC's unbounded buffer. */
     boolean isReady();
 
-    /** Sends these as one message. */
+    /** Sends the batch as one gRPC message. */
     void transmit(List<T> batch);
 
     /**
-     * What waits could not be sent, whatever was thrown: the box is closed, the stream must end.
+     * Called when sending threw. The buffer is already closed, and the implementation must end the
+     * stream.
      */
     void failed(Throwable why);
 
-    /** There is room again after an offer that was refused. */
+    /** Called after a rejected offer, once the queue has drained to half its limit. */
     default void room() {}
   }
 
@@ -56,11 +62,11 @@ public final class StreamSendBuffer<T> {
   private @Nullable Runnable ending;
 
   /**
-   * An empty one.
+   * Creates an empty buffer.
    *
-   * @param limitBytes what is offered beyond it is refused, but for the first in an empty queue
-   * @param batchBytes messages that wait are joined as long as they do not exceed it
-   * @param byteLength what one takes, at most; gives the same answer each time
+   * @param limitBytes offers beyond this size are rejected, unless the queue is empty
+   * @param batchBytes queued items are combined into messages of up to this size
+   * @param byteLength returns an upper bound on an item's size, always the same for the same item
    */
   public StreamSendBuffer(
       long limitBytes, long batchBytes, ToLongFunction<? super T> byteLength, Exit<T> exit) {
@@ -70,12 +76,14 @@ public final class StreamSendBuffer<T> {
     this.exit = exit;
   }
 
-  /** Queues, and sends what can be sent; false, if it is closed or full. */
+  /** Queues an item and sends if possible. Returns false if the buffer is closed or full. */
   public boolean offer(T item) {
     return offerAll(List.of(item));
   }
 
-  /** Queues all of them or none, and sends what can be sent; false, if it is closed or full. */
+  /**
+   * Queues all items or none, and sends if possible. Returns false if the buffer is closed or full.
+   */
   public boolean offerAll(List<? extends T> items) {
     long bytes = byteLength(items);
     boolean isLittle;
@@ -97,7 +105,7 @@ public final class StreamSendBuffer<T> {
     return true;
   }
 
-  /** Queues whatever the limit says: for what is bounded elsewhere. */
+  /** Queues items regardless of the limit. The caller must bound them. */
   public void add(List<? extends T> items) {
     long bytes = byteLength(items);
     synchronized (queue) {
@@ -119,7 +127,8 @@ public final class StreamSendBuffer<T> {
   }
 
   /**
-   * Takes nothing more, and runs this when all that waits was sent; false, if it is closed already.
+   * Stops accepting items and runs the action after the queue has drained. Returns false if already
+   * closed.
    */
   public boolean finish(Runnable lastAct) {
     synchronized (queue) {
@@ -134,13 +143,13 @@ public final class StreamSendBuffer<T> {
     return true;
   }
 
-  /** Drops what waits, takes nothing more, and runs this when nobody is sending; false likewise. */
+  /** Like {@link #finish}, but discards the queued items first. */
   public boolean abandon(Runnable lastAct) {
     drop();
     return finish(lastAct);
   }
 
-  /** Drops what waits; what is offered from now on is sent. */
+  /** Discards the queued items. The buffer stays open. */
   public void drop() {
     synchronized (queue) {
       queue.clear();
@@ -148,7 +157,7 @@ public final class StreamSendBuffer<T> {
     }
   }
 
-  /** Drops what waits, takes nothing more. */
+  /** Discards the queued items and rejects new ones. */
   public void close() {
     synchronized (queue) {
       closed = true;
@@ -156,16 +165,14 @@ public final class StreamSendBuffer<T> {
     }
   }
 
-  /**
-   * Lets everything wait until {@link #release}: what one callback causes leaves as one message.
-   */
+  /** Suspends sending until {@link #release}, so that the items from one callback are batched. */
   public void hold() {
     synchronized (queue) {
       held = true;
     }
   }
 
-  /** Ends {@link #hold}. */
+  /** Resumes sending after {@link #hold}. */
   public void release() {
     synchronized (queue) {
       held = false;
@@ -173,18 +180,17 @@ public final class StreamSendBuffer<T> {
     drain();
   }
 
-  /** Bytes that wait. */
   public long queuedBytes() {
     synchronized (queue) {
       return queuedBytes;
     }
   }
 
-  /** Sends as long as the stream is ready; called when it has become so. */
+  /** Sends queued items while the stream is ready. Call when the stream becomes ready. */
   public void drain() {
     synchronized (queue) {
       if (draining) {
-        return; // the thread that drains looks again before it stops
+        return; // The draining thread rechecks the queue before it stops.
       }
       draining = true;
     }
@@ -194,7 +200,7 @@ public final class StreamSendBuffer<T> {
         room = sendSome();
       }
     } catch (RuntimeException | Error e) {
-      stop(); // or the mark would stay, and the box would take and never send
+      stop(); // Otherwise the buffer would keep accepting items and never send them.
       exit.failed(e);
     }
   }
@@ -241,7 +247,7 @@ public final class StreamSendBuffer<T> {
     try {
       exit.transmit(batch);
     } catch (IllegalStateException cancelled) {
-      close(); // by another thread, meanwhile; the stream's listener hears of it
+      close(); // Another thread cancelled the call; gRPC notifies the stream's listener.
     }
   }
 

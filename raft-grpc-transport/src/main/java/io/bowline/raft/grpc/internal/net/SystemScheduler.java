@@ -32,9 +32,9 @@ public final class SystemScheduler implements Scheduler {
   public void after(long nanos, Runnable task) {
     try {
       Future<?> scheduled = executor.schedule(() -> run(task), nanos, TimeUnit.NANOSECONDS);
-      assert scheduled != null; // nobody waits for it, and run lets nothing escape
+      assert scheduled != null; // The future is unused because run() logs all failures.
     } catch (RejectedExecutionException closed) {
-      // Nothing is left to be done for a transport that was closed.
+      // The transport is closed, so the task is no longer needed.
     }
   }
 
@@ -42,7 +42,7 @@ public final class SystemScheduler implements Scheduler {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
-      log.error(e, "a task of the transport failed"); // and the next ones are run
+      log.error(e, "scheduled transport task failed");
     }
   }
 

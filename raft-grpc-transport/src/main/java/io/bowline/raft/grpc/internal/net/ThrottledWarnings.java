@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Warns of the same thing once, then at most once a minute with a count; and of each event only so
- * often in a minute, whatever the words.
+ * Rate-limits warnings. An identical warning is logged at most once a minute, with a repeat count.
+ * Each event type also has a limit on lines per minute, whatever their text. Thread-safe.
  */
 public final class ThrottledWarnings {
   private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -28,7 +28,7 @@ public final class ThrottledWarnings {
   private static final int LINES_OF_ADDRESS = 4;
   private static final int LINES_OF_PEERS = 60;
 
-  /** The lines of one event in this minute. */
+  /** The lines logged for one event type in the current one-minute window. */
   private static final class Minute {
     private final Set<String> reasons = new HashSet<>();
     private final List<@Nullable String> addresses = new ArrayList<>();
@@ -54,16 +54,16 @@ public final class ThrottledWarnings {
     this.nanoTime = nanoTime;
   }
 
-  /** Says what happened with whom and why, unless it was said within the last minute. */
+  /** Logs a warning about a peer, unless the same warning was logged within the last minute. */
   public void warn(String event, Object peer, String reason) {
     warn(event, peer, null, reason);
   }
 
-  /** The same of what concerns those groups. */
+  /** Logs a rate-limited warning about a peer and names the affected groups. */
   public void warn(String event, Object peer, @Nullable Collection<GroupId> groups, String reason) {
     String words = peer + "\n" + named(groups) + '\n' + reason;
     long repeated = toReport(event + '\n' + words);
-    long others = repeated < 0 ? -1 : admit("of peers: " + event, null, words, LINES_OF_PEERS);
+    long others = repeated < 0 ? -1 : admit("peer event: " + event, null, words, LINES_OF_PEERS);
     if (others >= 0) {
       log.warn(
           null,
@@ -81,12 +81,18 @@ public final class ThrottledWarnings {
     }
   }
 
-  /** The same where a stranger chooses the words: of that event ten lines a minute in all. */
+  /**
+   * Logs a warning whose text a remote caller can influence, limited to ten lines a minute per
+   * event type.
+   */
   public void warnInSum(String event, String reason) {
     warnInSum(event, null, reason);
   }
 
-  /** The same, and four of them for one address. */
+  /**
+   * Logs a warning about a remote caller, limited to ten lines a minute per event type and four per
+   * address.
+   */
   public void warnInSum(String event, @Nullable String address, String reason) {
     long others = admit(event, address, reason, LINES_IN_SUM);
     if (others >= 0) {
@@ -100,7 +106,10 @@ public final class ThrottledWarnings {
     }
   }
 
-  /** How many lines of that event were not written since the last one; below 0 if this is not. */
+  /**
+   * Returns the number of lines suppressed since the event was last logged, or -1 to suppress this
+   * line.
+   */
   private synchronized long admit(
       String event, @Nullable String address, String reason, int lines) {
     Minute minute = minutes.computeIfAbsent(event, any -> new Minute());
@@ -122,7 +131,10 @@ public final class ThrottledWarnings {
     return before;
   }
 
-  /** The first few of them, for a host may have thousands. */
+  /**
+   * Formats only the first few group IDs, because a host may have thousands. Returns null if there
+   * are none.
+   */
   public static @Nullable String named(@Nullable Collection<GroupId> groups) {
     if (groups == null || groups.isEmpty()) {
       return null;

@@ -11,8 +11,8 @@ import io.bowline.raft.transport.GroupWord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group on one stream: messages pass from the moment at which the host admits a directory. A
- * group that is closed and opened again has another link, also on the same stream.
+ * Binds one group to one peer stream. Raft messages flow once the host has admitted the remote
+ * replica. A group that is closed and reopened gets a new binding, even on the same stream.
  */
 final class GroupStreamBinding implements GroupLink {
   private final PeerStream stream;
@@ -21,22 +21,22 @@ final class GroupStreamBinding implements GroupLink {
   private volatile @Nullable Peer admitted;
   private boolean over;
 
-  /** The newest hello on a stream that was accepted; guarded by the stream's order. */
+  /** The latest hello for this group on an inbound stream. Guarded by the stream's handler lock. */
   GroupWord.@Nullable Hello hello;
 
-  /** The other side's newest number for it. */
+  /** The number that the remote side currently uses for this group. */
   volatile int heardAs;
 
-  /** Whether the host knows of it; guarded by the stream's order. */
+  /** Whether the handler has been given this binding. Guarded by the stream's handler lock. */
   boolean isTold;
 
-  /** Whether a later {@code opened} is due already; guarded by the stream's order. */
+  /** Whether a handshake retry is already scheduled. Guarded by the stream's handler lock. */
   boolean isAskedAgain;
 
   /**
-   * A new one.
+   * Creates a binding with no admitted replica.
    *
-   * @param number by which this side calls the group on this stream
+   * @param number identifies the group in the packets that this side sends on the stream
    */
   GroupStreamBinding(PeerStream stream, GroupId group, int number) {
     this.stream = stream;
@@ -69,7 +69,7 @@ final class GroupStreamBinding implements GroupLink {
     return stream.remote();
   }
 
-  /** The directory whose messages pass; {@code null} if none do. */
+  /** Returns the admitted remote replica, or {@code null} if there is none. */
   @Nullable Peer admitted() {
     return admitted;
   }
@@ -77,7 +77,7 @@ final class GroupStreamBinding implements GroupLink {
   @Override
   public void say(GroupWord word) {
     if (!word.group().equals(group)) {
-      throw new IllegalArgumentException(word + " on a link of group " + group);
+      throw new IllegalArgumentException("cannot send " + word + " on a link of group " + group);
     }
     synchronized (this) {
       if (over) {
@@ -90,7 +90,7 @@ final class GroupStreamBinding implements GroupLink {
   @Override
   public void admit(Peer peer) {
     if (!peer.id().equals(peer())) {
-      throw new IllegalArgumentException(peer + " is not " + peer() + ", who is at the other end");
+      throw new IllegalArgumentException("cannot admit " + peer + " on a stream to " + peer());
     }
     GroupStreamBinding older;
     synchronized (this) {
@@ -103,7 +103,7 @@ final class GroupStreamBinding implements GroupLink {
     }
     if (older != null && older.stream != stream) {
       older.stream.reset(
-          "a newer connection of directory " + peer + " of group " + group + " takes its place");
+          "replaced by a newer connection of replica " + peer + " of group " + group);
     }
   }
 
@@ -118,7 +118,7 @@ final class GroupStreamBinding implements GroupLink {
     stream.refuse(this, reason);
   }
 
-  /** Nothing passes any more, until a directory is admitted again. */
+  /** Stops Raft messages until a replica is admitted again. */
   synchronized void part() {
     Peer before = admitted;
     if (before != null) {
@@ -127,7 +127,7 @@ final class GroupStreamBinding implements GroupLink {
     }
   }
 
-  /** Nothing passes and nothing is said any more. */
+  /** Permanently stops Raft and handshake messages on this binding. */
   synchronized void end() {
     part();
     over = true;
@@ -137,12 +137,12 @@ final class GroupStreamBinding implements GroupLink {
     return new TransportContext.Route(group, peer, stream.kind, isDialled());
   }
 
-  /** Ends the whole stream. */
+  /** Closes the underlying stream, for all of its groups. */
   void reset(String reason) {
     stream.reset(reason);
   }
 
-  /** Sends, if a directory is admitted and there is room. */
+  /** Queues a message. Returns false if no replica is admitted or the send queue is full. */
   boolean send(Message message) {
     return admitted != null && stream.outbox.offer(new Packet.Raft(number, message));
   }

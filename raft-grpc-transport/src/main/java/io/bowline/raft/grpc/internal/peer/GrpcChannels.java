@@ -16,9 +16,11 @@ import java.nio.channels.ClosedChannelException;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
-/** Opens the channels of both kinds of callers, peers and clients. */
+/** Creates outgoing gRPC channels for peers and clients, and classifies their failures. */
 public final class GrpcChannels {
-  /** gRPC raises anything less to it; the kernel gives up after the timeout too. */
+  /**
+   * The shortest keepalive interval that gRPC allows. The timeout below also sets TCP_USER_TIMEOUT.
+   */
   public static final long KEEPALIVE_SECONDS = 10;
 
   public static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
@@ -26,13 +28,13 @@ public final class GrpcChannels {
   public static final CallOptions OPTIONS =
       CallOptions.DEFAULT.withOnReadyThreshold(StreamSendBuffer.READY_BYTES);
 
-  /** A few bytes must not become many. */
+  /** Disables decompression, to prevent decompression bombs. */
   public static final DecompressorRegistry NO_DECOMPRESSORS =
       DecompressorRegistry.emptyInstance().with(io.grpc.Codec.Identity.NONE, false);
 
   private GrpcChannels() {}
 
-  /** A channel with one connection of its own; callbacks run on that connection's thread. */
+  /** Opens a channel with its own connection. Callbacks run on that connection's event loop. */
   public static ManagedChannel open(String address, int maxMessageBytes, AccessControl gate) {
     return open(
         Grpc.newChannelBuilder(
@@ -40,7 +42,7 @@ public final class GrpcChannels {
         maxMessageBytes);
   }
 
-  /** The same on the threads of a host. */
+  /** Opens a channel to a peer, using the host's event loops. */
   static ManagedChannel toPeer(String address, NettyEventLoops loops, AccessControl gate) {
     return open(
         loops.dialling(
@@ -52,7 +54,7 @@ public final class GrpcChannels {
     return builder
         .decompressorRegistry(NO_DECOMPRESSORS)
         .directExecutor()
-        .proxyDetector(target -> null) // nodes are neighbours, whatever the environment says
+        .proxyDetector(target -> null) // Connect directly, ignoring proxy settings.
         .disableServiceConfigLookUp()
         .disableRetry()
         .maxInboundMessageSize(maxMessageBytes)
@@ -61,22 +63,23 @@ public final class GrpcChannels {
         .build();
   }
 
-  /** Whether a stream ended because one side wanted it to, and has said why. */
+  /** Returns whether one side closed the stream deliberately. */
   static boolean isOrderly(Status status) {
     return status.isOk()
         || (status.getCode() == Status.Code.CANCELLED && status.getCause() == null)
         || status.getCode() == Status.Code.FAILED_PRECONDITION;
   }
 
-  /** Whether the machine that was dialled has answered that nobody listens there. */
+  /**
+   * Returns whether the TCP connection was refused, which means that nothing listens on the port.
+   */
   public static boolean wasRefused(Status status) {
     return status.getCause() instanceof ConnectException cause && says(cause, "refused");
   }
 
   /**
-   * Whether the other side has reset or closed a stream without a word. Silence is not that: a ping
-   * or bytes that were not acknowledged in time, a route that is gone. gRPC and the JDK tell these
-   * apart by their texts alone.
+   * Returns whether the remote side reset or abruptly closed the stream. Timeouts and missing
+   * routes do not count. gRPC and the JDK distinguish these cases only by message text.
    */
   static boolean wasReset(Status status) {
     Throwable cause = status.getCause();

@@ -21,14 +21,17 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream that a peer has opened: the peer sends requests, and this host answers. The peer's hello
- * comes first; nothing else is read before it is known to be of the same cluster.
+ * A stream opened by a peer, on which the peer sends requests and this host replies. The peer's
+ * hello must come first; nothing else is processed until it shows that the peer is in the same
+ * cluster.
  */
 public final class InboundPeerStream extends PeerStream {
-  /** Hellos for groups that are not served here, by a node that is a member of none that is. */
+  /**
+   * Limit on hellos for groups not served here, from a node that shares no group with this host.
+   */
   static final int MOST_UNSERVED = 1_024;
 
-  /** What is kept of a group's hello. */
+  /** Estimated memory retained for each group's hello. */
   private static final int LINK_BYTES = 512;
 
   private final ServerCall<byte[], OutgoingMessage> call;
@@ -45,7 +48,7 @@ public final class InboundPeerStream extends PeerStream {
     this.call = call;
   }
 
-  /** Answers a peer that has dialled. */
+  /** Starts serving an incoming peer call and returns its listener. */
   public static ServerCall.Listener<byte[]> serve(
       TransportContext context,
       ConnectionKind kind,
@@ -55,7 +58,7 @@ public final class InboundPeerStream extends PeerStream {
     inbound.endsBy(endpoint::end);
     call.sendHeaders(new Metadata());
     call.setOnReadyThreshold(StreamSendBuffer.READY_BYTES);
-    call.request(Integer.MAX_VALUE); // what may be on its way is bounded by the leader's window
+    call.request(Integer.MAX_VALUE); // The leader's replication window bounds the data in flight.
     return endpoint.listener();
   }
 
@@ -97,11 +100,14 @@ public final class InboundPeerStream extends PeerStream {
       say(context.hello(kind));
       context.seen(node.node());
     } else {
-      abort("no room for another connection");
+      abort("connection limit reached");
     }
   }
 
-  /** A hello is kept: if the group is not served here yet, it is handed over when it is. */
+  /**
+   * Handles a group handshake message. A hello for a group that is not open yet is saved and
+   * delivered when the group opens.
+   */
   @Override
   void said(Packet.Said said) throws IOException {
     GroupWord word = said.word();
@@ -131,11 +137,15 @@ public final class InboundPeerStream extends PeerStream {
         tell(link, word);
       }
     } else {
-      throw new IOException(word.getClass().getSimpleName() + " by the one who dials");
+      throw new IOException(
+          "unexpected " + word.getClass().getSimpleName() + " from the connecting side");
     }
   }
 
-  /** Twice a second an empty word goes back: where all groups rest, nothing else would. */
+  /**
+   * Delivers a host message, and replies with an empty one at most twice a second. If all groups
+   * are quiescent, the peer has no other evidence that the stream works.
+   */
   @Override
   void told(Payload word) {
     context.handler.onHostMessage(node().node(), word);
@@ -146,14 +156,15 @@ public final class InboundPeerStream extends PeerStream {
   }
 
   /**
-   * A host that starts hears of all its groups before it has opened them, and so knows no member.
+   * Returns whether this host has no outbound stream to the peer. Always false before any group is
+   * open, because a starting host receives hellos before it knows its peers.
    */
   private boolean isOutsider() {
     return !context.groups.isEmpty()
         && context.streams.stream().noneMatch(other -> node().node().equals(other.expected()));
   }
 
-  /** The host serves that group from now on: peers that asked before are answered. */
+  /** Delivers the saved hello, if any, for a group that has just opened. */
   public void groupOpened(GroupId group) {
     inOrder(
         () -> {
@@ -165,7 +176,7 @@ public final class InboundPeerStream extends PeerStream {
         });
   }
 
-  /** It says hello again when it serves it again, or has got over what was amiss. */
+  /** Does not retry, because the connecting side sends a new hello when it is ready. */
   @Override
   void groupRefused(GroupStreamBinding link, String reason, boolean notServed) {
     if (notServed) {
@@ -201,7 +212,7 @@ public final class InboundPeerStream extends PeerStream {
     outbox.finish(close);
     context.after(
         TransportLimits.CLOSE_GRACE_NANOS,
-        outbox::drop); // a peer that does not read is not waited for
+        outbox::drop); // Do not wait for a peer that is not reading.
     context.after(TransportLimits.CLOSE_GRACE_NANOS, outbox::drain);
   }
 
@@ -210,7 +221,7 @@ public final class InboundPeerStream extends PeerStream {
     Runnable close = () -> call.close(Status.DATA_LOSS.withDescription(reason), new Metadata());
     if (!outbox.abandon(close)) {
       try {
-        close.run(); // nobody sends any more, and nobody has closed it, or else:
+        close.run(); // The buffer is closed, so no send can race with this.
       } catch (IllegalStateException closed) {
         gone();
       }

@@ -27,12 +27,11 @@ import java.security.cert.X509Certificate;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One attempt of a {@link PeerDialer} to reach its peer: a channel, and a stream on it. When either
- * ends the attempt is over, and the link makes another one: so no state of an old connection can
- * reach a new one.
+ * One connection attempt of a {@link PeerDialer}: a channel with a single stream. When either ends,
+ * the dialer creates a new instance, so no state carries over between connections.
  */
 public final class OutboundPeerStream extends PeerStream {
-  /** A peer that has not said hello by then is not there. */
+  /** The attempt fails if the peer's hello does not arrive within this time. */
   private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   static final long LATELY_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -65,7 +64,7 @@ public final class OutboundPeerStream extends PeerStream {
     return context.nanoTime() - heardNanos < LATELY_NANOS;
   }
 
-  /** It only shows that the stream carries both ways. */
+  /** Ignores the message, which only proves that the stream works in both directions. */
   @Override
   void told(Payload word) {}
 
@@ -80,7 +79,7 @@ public final class OutboundPeerStream extends PeerStream {
       link.ended(this);
       return;
     }
-    call.request(Integer.MAX_VALUE); // answers to what this side has asked
+    call.request(Integer.MAX_VALUE); // Replies are bounded by the requests sent.
     say(context.hello(kind));
     context.after(HELLO_NANOS, this::requireHello);
   }
@@ -108,7 +107,7 @@ public final class OutboundPeerStream extends PeerStream {
 
       @Override
       public void onClose(Status status, Metadata trailers) {
-        // First: to shut a channel down and to log take their time, and a fail-over waits for this.
+        // Report the loss first, because failover waits for it and shutdown and logging are slow.
         hint(
             !isEnded()
                 && (peer() == null
@@ -129,7 +128,10 @@ public final class OutboundPeerStream extends PeerStream {
     };
   }
 
-  /** Only the newest word about the control stream counts. */
+  /**
+   * Reports the latest state of a control stream to the exit detector. Other stream kinds are
+   * ignored.
+   */
   private void hint(boolean isGone) {
     if (kind != ConnectionKind.CONTROL) {
       return;
@@ -152,7 +154,10 @@ public final class OutboundPeerStream extends PeerStream {
     watchCertificate();
   }
 
-  /** In steps, for a task that waits keeps this attempt. */
+  /**
+   * Closes the stream when the peer's certificate expires. Checks at least once a minute, because a
+   * pending task keeps this object reachable.
+   */
   private void watchCertificate() {
     X509Certificate certificate = AccessControl.certificate(connection());
     if (certificate != null && !isEnded()) {
@@ -165,7 +170,10 @@ public final class OutboundPeerStream extends PeerStream {
     }
   }
 
-  /** The host or the peer has that group now, or no longer. Any thread. */
+  /**
+   * Opens or closes the group's binding after the group was added or removed for this host or peer.
+   * Thread-safe.
+   */
   void refresh(GroupId group) {
     if (peer() == null || isEnded()) {
       return;
@@ -181,23 +189,24 @@ public final class OutboundPeerStream extends PeerStream {
     return link.groups().contains(group) && context.groups.contains(group);
   }
 
-  /** Begins the group's handshake, if it has none yet. */
+  /** Starts the group's handshake unless the group is already bound to this stream. */
   private void openLink(GroupId group) {
     if (!isEnded() && isCarried(group) && !links.containsKey(group)) {
       tellOpened(link(group));
     }
   }
 
-  private void tellOpened(GroupStreamBinding link) {
-    link.isTold = true;
-    context.handler.opened(link);
+  private void tellOpened(GroupStreamBinding of) {
+    of.isTold = true;
+    context.handler.opened(of);
   }
 
   @Override
   void said(Packet.Said said) throws IOException {
     GroupWord word = said.word();
     if (word instanceof GroupWord.Hello || word instanceof GroupWord.Confirm) {
-      throw new IOException(word.getClass().getSimpleName() + " by the one who was dialled");
+      throw new IOException(
+          "unexpected " + word.getClass().getSimpleName() + " from the accepting side");
     }
     GroupStreamBinding of = links.get(word.group());
     if (of != null) {
@@ -207,9 +216,10 @@ public final class OutboundPeerStream extends PeerStream {
   }
 
   /**
-   * If it is not served there any more, the next hello is of another life and is said at once: the
-   * peer keeps it. If it is not served there yet, the peer has kept the hello, unless its answer
-   * overtook this refusal; what else was amiss may be cured. So it is asked again in any case.
+   * Retries the handshake after every refusal. If the peer closed an admitted group, a new hello is
+   * sent immediately, and the peer saves it until the group reopens. Otherwise the retry is
+   * delayed: the cause may be temporary, or the peer's answer may have overtaken its "not served"
+   * refusal.
    */
   @Override
   void groupRefused(GroupStreamBinding of, String reason, boolean notServed) {
@@ -269,7 +279,7 @@ public final class OutboundPeerStream extends PeerStream {
   @Override
   void abortCall(String reason) {
     outbox.close();
-    synchronized (call) { // a call must not be cancelled before it is started
+    synchronized (call) { // gRPC forbids cancelling a call before it has started.
       abandoned = true;
       if (!dialled) {
         channel.shutdownNow();

@@ -14,14 +14,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of this host's connections to a peer: dials, and dials again after a pause that grows. A new
- * channel for each attempt looks the name up anew and knows no back-off of its own. Where the peer
- * does not answer under one of its addresses, the next attempt goes to the next one.
+ * Maintains one outgoing connection to a peer, reconnecting with exponential backoff. Each attempt
+ * uses a new channel, which resolves the name again and avoids gRPC's own backoff. If the peer does
+ * not answer at one address, the next attempt tries the next address. Thread-safe.
  */
 final class PeerDialer {
   private static final GuardedLogger log = GuardedLogger.of(PeerDialer.class);
 
-  /** What has lived so long may be dialled at once when it ends; what dies young may not. */
+  /** The backoff is reset only after a connection has stayed up for this long. */
   private static final long LIVED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final TransportContext context;
@@ -31,12 +31,15 @@ final class PeerDialer {
   private final Set<GroupId> groups;
   private volatile @Nullable OutboundPeerStream attempt;
 
-  /** All that follows is guarded by this. */
+  /** This field and those below are guarded by this object's lock. */
   private List<String> addresses;
 
   private int at;
 
-  /** No attempt went to that address yet: the end of an earlier one says nothing of it. */
+  /**
+   * Whether the current address has not been tried yet. If so, the failure of an earlier attempt
+   * must not skip it.
+   */
   private boolean untried;
 
   private String toldAddress = "";
@@ -49,10 +52,10 @@ final class PeerDialer {
   private boolean closed;
 
   /**
-   * Not dialled yet.
+   * Creates a dialer without connecting.
    *
-   * @param addresses at least one; the first is where the peer should be
-   * @param groups of which the peer is a member; changes, and then {@link #refresh} is called
+   * @param addresses one or more addresses, with the preferred one first
+   * @param groups a live view of the peer's groups; call {@link #refresh} after it changes
    */
   PeerDialer(
       TransportContext context,
@@ -75,7 +78,10 @@ final class PeerDialer {
     return groups;
   }
 
-  /** The host or the peer has that group now, or no longer: says hello or takes leave. */
+  /**
+   * Opens or closes the group on the current stream after it was added or removed for this host or
+   * peer.
+   */
   void refresh(GroupId group) {
     OutboundPeerStream current = attempt;
     if (current != null) {
@@ -83,12 +89,12 @@ final class PeerDialer {
     }
   }
 
-  /** Its stream, if the peer has said hello. */
+  /** Returns the current stream if the peer's hello has arrived. */
   Optional<OutboundPeerStream> open() {
     return Optional.ofNullable(attempt).filter(current -> current.peer() != null);
   }
 
-  /** Other addresses; what stands where the peer is not any more is given up. */
+  /** Replaces the peer's addresses, and aborts a connection to an address that is now outdated. */
   void addresses(List<String> now) {
     OutboundPeerStream misled;
     synchronized (this) {
@@ -98,7 +104,7 @@ final class PeerDialer {
       OutboundPeerStream current = attempt;
       int known = current == null ? -1 : now.indexOf(current.address());
       if (known > 0 && openedNanos == null && !now.get(0).equals(addresses.get(0))) {
-        known = -1; // it has moved, and has not answered where it is looked for
+        known = -1; // The preferred address changed and this attempt has not connected.
       }
       misled = known < 0 ? current : null;
       addresses = now;
@@ -107,13 +113,16 @@ final class PeerDialer {
     }
     backoff.reset();
     if (misled != null) {
-      misled.abort("another address");
+      misled.abort("the peer's address changed");
     } else {
       dialNow();
     }
   }
 
-  /** Dials, if it is time; whatever is thrown there is one failed attempt. */
+  /**
+   * Starts an attempt unless one is active or the dialer is closed. An exception counts as a failed
+   * attempt.
+   */
   void dial() {
     OutboundPeerStream next = null;
     try {
@@ -131,12 +140,12 @@ final class PeerDialer {
       next.dial();
     } catch (RuntimeException | Error e) {
       context.warnings.warn(
-          "a peer cannot be dialled", peer, groups, InputBounds.text(e.toString()));
+          "cannot connect to a peer", peer, groups, InputBounds.text(e.toString()));
       if (next == null) {
         dialAgain();
       } else {
         try {
-          next.abort("it could not be dialled");
+          next.abort("the connection attempt failed");
         } finally {
           ended(next);
         }
@@ -145,8 +154,9 @@ final class PeerDialer {
   }
 
   /**
-   * The peer is there, for it has dialled us: no need to wait out a pause. Not more often than the
-   * longest pause is: two that lose each other at once would keep each other dialling.
+   * Skips the remaining backoff, because an incoming connection shows that the peer is up. Limited
+   * to once per maximum backoff; otherwise two nodes with failing connections would trigger each
+   * other endlessly.
    */
   void nudge() {
     synchronized (this) {
@@ -160,10 +170,10 @@ final class PeerDialer {
   }
 
   private void dialNow() {
-    context.after(0, this::dial); // not here: to make a channel takes its time
+    context.after(0, this::dial); // Creating a channel is slow, so use the timer thread.
   }
 
-  /** The peer said hello. */
+  /** Records that the peer's hello has arrived. */
   void opened(OutboundPeerStream by) {
     boolean back;
     String stored;
@@ -203,7 +213,7 @@ final class PeerDialer {
     }
   }
 
-  /** An attempt has ended; another one follows. */
+  /** Schedules a reconnect after an attempt has ended. */
   void ended(OutboundPeerStream over) {
     synchronized (this) {
       if (attempt != over) {
@@ -218,7 +228,10 @@ final class PeerDialer {
     dialAgain();
   }
 
-  /** An attempt into the void has taken its time already: the pause counts from its beginning. */
+  /**
+   * Schedules the next attempt. The backoff counts from the start of the last one, which may
+   * already have waited for a timeout.
+   */
   private void dialAgain() {
     long pauseNanos;
     int pause;
@@ -239,7 +252,7 @@ final class PeerDialer {
     context.after(pauseNanos, () -> dialAfter(pause));
   }
 
-  /** Unless somebody else has cut that pause short. */
+  /** Connects after a backoff, unless a later backoff has superseded it. */
   private void dialAfter(int pause) {
     synchronized (this) {
       if (pause != pauses) {

@@ -18,16 +18,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections that this host dials: two to each peer of any group, and a third one from the
- * moment at which a snapshot is to be sent there.
+ * Owns a host's outgoing connections, which all groups share: two to each peer, and a third once
+ * that peer needs a snapshot. Thread-safe.
  */
 public final class PeerDialerRegistry {
-  /** To one peer; the first link is for control. */
+  /** The dialers for one peer. The first is for the control connection. */
   private static final class Links {
     final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
     final List<PeerDialer> all = new CopyOnWriteArrayList<>();
 
-    /** How many groups name each list of addresses; guarded by the links. */
+    /** The number of groups that use each address list. Guarded by the registry's lock. */
     final Map<List<String>, Integer> named = new LinkedHashMap<>();
 
     List<String> addresses() {
@@ -37,7 +37,9 @@ public final class PeerDialerRegistry {
 
   private final TransportContext context;
 
-  /** What was said by {@link #peers}, guarded by this. */
+  /**
+   * Each group's peer addresses, as last passed to {@link #peers}. Guarded by this object's lock.
+   */
   private final Map<GroupId, Map<NodeId, List<String>>> members = new HashMap<>();
 
   private final Map<NodeId, Links> links = new ConcurrentHashMap<>();
@@ -62,7 +64,10 @@ public final class PeerDialerRegistry {
     connect(group, members.remove(group), Map.of());
   }
 
-  /** A membership entry may hold anything; the other members are served all the same. */
+  /**
+   * Validates an address from the membership. A malformed one is logged and skipped, so that other
+   * members are unaffected.
+   */
   private boolean isDialable(NodeId peer, String address) {
     try {
       HostPort.parse("address of member " + peer, address);
@@ -73,7 +78,10 @@ public final class PeerDialerRegistry {
     }
   }
 
-  /** Brings the links in line with what one group wants now; other groups cost nothing. */
+  /**
+   * Updates the dialers after one group's peers changed. The cost does not depend on the number of
+   * groups.
+   */
   private void connect(
       GroupId group, @Nullable Map<NodeId, List<String>> before, Map<NodeId, List<String>> now) {
     Set<NodeId> peers = new LinkedHashSet<>(now.keySet());
@@ -112,10 +120,10 @@ public final class PeerDialerRegistry {
   private void dial(NodeId peer, Links to, ConnectionKind kind) {
     PeerDialer made = new PeerDialer(context, peer, to.addresses(), kind, to.groups);
     to.all.add(made);
-    context.after(0, made::dial); // not here: to make a channel takes its time
+    context.after(0, made::dial); // Creating a channel is slow, so use the timer thread.
   }
 
-  /** There is a snapshot for that peer, and no connection for it. */
+  /** Opens the snapshot connection to the peer unless it already exists. */
   public synchronized void getsSnapshots(NodeId peer) {
     Links known = links.get(peer);
     if (known != null && known.all.size() == 2) {
@@ -123,7 +131,7 @@ public final class PeerDialerRegistry {
     }
   }
 
-  /** The control stream to that peer, if it has said hello. */
+  /** Returns the control stream to the peer if its hello has arrived. */
   public Optional<OutboundPeerStream> control(NodeId peer) {
     Links known = links.get(peer);
     return known == null || known.all.isEmpty() ? Optional.empty() : known.all.get(0).open();
@@ -136,12 +144,12 @@ public final class PeerDialerRegistry {
     }
   }
 
-  /** The host serves that group now. */
+  /** Starts the handshakes of a newly opened group on the existing connections. */
   public void refresh(GroupId group) {
     links.values().forEach(of -> of.all.forEach(link -> link.refresh(group)));
   }
 
-  /** That peer has dialled this host. */
+  /** Skips the reconnect backoff for a peer that has just connected to this host. */
   public void seen(NodeId peer) {
     Links known = links.get(peer);
     if (known != null) {

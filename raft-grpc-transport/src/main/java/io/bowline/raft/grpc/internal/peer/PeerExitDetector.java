@@ -7,10 +7,12 @@ import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Tells the host that a peer's process seems to be gone: its machine has reset or refused this
- * host's control stream, and no stream that the peer has dialled is left. The second half keeps the
- * hint behind the peer's last message, which would cancel it, and keeps a link that fails in one
- * direction from giving any. Called from any thread; the work is done on the timer's.
+ * Notifies the host when a peer's process appears to have exited, which speeds up failover. Two
+ * conditions must hold: the outbound control stream was reset or refused, and no inbound stream
+ * from the peer remains. The second ensures that the hint arrives after the peer's last message,
+ * which would cancel it, and that a one-way network failure causes no hint.
+ *
+ * <p>Thread-safe. All work runs on the timer thread.
  */
 final class PeerExitDetector {
   private record Lost(PeerDialer link, long connection) {}
@@ -20,14 +22,16 @@ final class PeerExitDetector {
   /** Held while the handler is called. */
   final ReentrantLock telling = new ReentrantLock();
 
-  /** The peers whose newest control stream was reset or refused, until that is told. */
+  /**
+   * Peers whose latest control stream was reset or refused, and that have not been reported yet.
+   */
   private final Map<NodeId, Lost> lost = new HashMap<>();
 
   PeerExitDetector(TransportContext context) {
     this.context = context;
   }
 
-  /** The other side has reset or refused that connection of this control link. */
+  /** Records that the peer reset or refused a control connection. */
   void lost(PeerDialer link, long connection) {
     context.after(
         0,
@@ -37,12 +41,12 @@ final class PeerExitDetector {
         });
   }
 
-  /** The control link to that peer is open again, or has ended in a way that says nothing. */
+  /** Clears a recorded loss, because the control stream reconnected or ended inconclusively. */
   void forget(NodeId peer) {
     context.after(0, () -> lost.remove(peer));
   }
 
-  /** A stream that this peer had dialled is over. */
+  /** Rechecks the peer after one of its inbound streams has closed. */
   void hungUp(NodeId peer) {
     context.after(0, () -> tellIfGone(peer));
   }

@@ -26,12 +26,14 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream between two nodes, the same from either end: packets are read in the order in which
- * they came, and handed over at once. Its {@code order} is held while the handler is called, and by
- * nobody who holds another lock; what the handler calls back never takes it.
+ * The logic common to both ends of a stream between two nodes. Packets are delivered to the handler
+ * immediately, in arrival order.
+ *
+ * <p>{@link #order} is held while the handler runs. To avoid deadlock, it is never acquired while
+ * another lock is held, and methods that the handler may call never acquire it.
  */
 public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
-  /** Of handshakes, as the outbox counts them: a word for each of 32,768 groups. */
+  /** Extra queue space for handshake messages: enough for one message for each of 32,768 groups. */
   private static final long MOST_SAID_BYTES = 32L << 20;
 
   final TransportContext context;
@@ -40,7 +42,7 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
   final ReentrantLock order = new ReentrantLock();
   final Map<GroupId, GroupStreamBinding> links = new ConcurrentHashMap<>();
 
-  /** By the other side's numbers. */
+  /** Bindings by the group number that the remote side uses. */
   private final Map<Integer, GroupStreamBinding> heard = new ConcurrentHashMap<>();
 
   private volatile @Nullable LocalNode peer;
@@ -59,34 +61,34 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
             this);
   }
 
-  /** The node that this side expects there; {@code null} if it was dialled. */
+  /** Returns the node that this side dialed, or {@code null} for an inbound stream. */
   abstract @Nullable NodeId expected();
 
-  /** Both nodes said hello. */
+  /** Called after the remote node's hello has been accepted. */
   abstract void opened(LocalNode node);
 
-  /** The other side said a word about a group. */
+  /** Handles a group handshake message from the remote side. */
   abstract void said(Packet.Said said) throws IOException;
 
-  /** The other side said a word of its host. */
+  /** Handles a host message from the remote side. */
   abstract void told(Payload word);
 
-  /** The other side refused a group, or takes leave of it. */
+  /** Called when the remote side refuses a group or stops serving it. */
   abstract void groupRefused(GroupStreamBinding link, String reason, boolean notServed);
 
-  /** This side refused a group. */
+  /** Called after this side has refused a group's handshake. */
   abstract void refusedHere(GroupStreamBinding link);
 
-  /** What gRPC knows of the connection, once something has come on it. */
+  /** Returns gRPC's connection attributes. Valid after the first message has arrived. */
   abstract Attributes connection();
 
-  /** A name for the other side as long as it has not said its own. */
+  /** Describes the remote side for logs, even before its hello. */
   abstract String remote();
 
-  /** Ends the call when what waits was sent, and soon in any case. */
+  /** Closes the call after the send queue has drained or the grace period has expired. */
   abstract void endCall(String reason);
 
-  /** Ends the call at once. */
+  /** Closes the call immediately. */
   abstract void abortCall(String reason);
 
   /** The node at the other end; {@code null} before its hello was accepted. */
@@ -97,7 +99,7 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
   final LocalNode node() {
     LocalNode known = peer;
     if (known == null) {
-      throw new IllegalStateException("nobody has said hello on this stream");
+      throw new IllegalStateException("no hello has been received on this stream");
     }
     return known;
   }
@@ -117,7 +119,7 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
       }
     } catch (IOException e) {
       String reason = InputBounds.text(e);
-      context.warnings.warn("a peer's message was not understood", name(), reason);
+      context.warnings.warn("invalid message from a peer", name(), reason);
       abort(reason);
     } catch (RuntimeException | Error e) {
       failed(e);
@@ -133,12 +135,13 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
       nodeHello(hello);
     } else if (packet instanceof Packet.Said said) {
       if (peer == null) {
-        throw new IOException("a group's word came before the node's hello");
+        throw new IOException("received a group handshake message before the node's hello");
       }
       said(said);
     } else if (packet instanceof Packet.Word word) {
       if (peer == null || kind != ConnectionKind.CONTROL) {
-        throw new IOException("a host's word out of place");
+        throw new IOException(
+            "received a host message before the hello or outside the control stream");
       }
       told(word.bytes());
     } else if (packet instanceof Packet.Refused refused) {
@@ -148,7 +151,7 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
 
   private void nodeHello(Packet.NodeHello hello) throws IOException {
     if (peer != null) {
-      throw new IOException("a second hello");
+      throw new IOException("duplicate hello");
     }
     String refusal = unproven(hello.node().node());
     refusal =
@@ -164,13 +167,19 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
     opened(hello.node());
   }
 
-  /** Why the other side may not call itself so; null if it may. */
+  /**
+   * Checks the claimed node ID against the certificate. Returns the reason for rejection, or null.
+   */
   private @Nullable String unproven(NodeId claimed) {
     try {
       String proven = context.gate.node(connection());
       return proven == null || proven.equals(claimed.value())
           ? null
-          : "it calls itself " + claimed + ", and has the certificate of node '" + proven + "'";
+          : "the peer claims to be "
+              + claimed
+              + " but has the certificate of node '"
+              + proven
+              + "'";
     } catch (AccessControl.Refused refused) {
       return refused.getMessage();
     }
@@ -201,7 +210,7 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
     }
     String problem = message.problem();
     if (problem != null) {
-      throw new IOException(message.getClass().getSimpleName() + " cannot be meant: " + problem);
+      throw new IOException(message.getClass().getSimpleName() + " is inconsistent: " + problem);
     }
     GroupStreamBinding link = heard.get(raft.group());
     Peer from = link == null ? null : link.admitted();
@@ -210,25 +219,25 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
     }
   }
 
-  /** The link of that group, made if there is none. */
+  /** Returns the group's binding, creating it if necessary. */
   final GroupStreamBinding link(GroupId group) {
     return links.computeIfAbsent(group, g -> new GroupStreamBinding(this, g, ++numbers));
   }
 
-  /** From now on the other side calls it so. */
+  /** Records the number that the remote side now uses for the group. */
   final void heard(int number, GroupStreamBinding link) {
     heard.remove(link.heardAs, link);
     link.heardAs = number;
     heard.put(number, link);
   }
 
-  /** Tells the host a word. */
+  /** Delivers a handshake message to the handler. */
   final void tell(GroupStreamBinding link, GroupWord word) {
     link.isTold = true;
     context.handler.said(link, word);
   }
 
-  /** Tells the host that it is refused, if it has asked. */
+  /** Revokes the admission, and reports the refusal to the handler if it knows the binding. */
   final void tellRefused(GroupStreamBinding link, String reason) {
     link.part();
     if (link.isTold) {
@@ -236,14 +245,14 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
     }
   }
 
-  /** The stream carries that group no more, as far as the other side knows it by now. */
+  /** Ends a binding and removes it from this stream. Returns false if it was already removed. */
   final boolean drop(GroupStreamBinding link) {
     link.end();
     heard.remove(link.heardAs, link);
     return links.remove(link.group(), link);
   }
 
-  /** Tells the host that the link is gone, if it knows of it; in order. */
+  /** Reports a closed binding to the handler if it knows the binding. Requires the handler lock. */
   final void tellClosed(GroupStreamBinding link) {
     if (link.isTold) {
       link.isTold = false;
@@ -251,7 +260,7 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
     }
   }
 
-  /** The host serves that group no more. Any thread. */
+  /** Unbinds a group that this host has closed, and notifies the peer. Thread-safe. */
   public final void groupClosed(GroupId group) {
     GroupStreamBinding link = links.get(group);
     if (link != null && drop(link)) {
@@ -268,18 +277,20 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
   }
 
   /**
-   * Says what belongs to the handshake, whatever waits; but not for ever to one who does not read.
+   * Queues a handshake packet even if the normal queue limit is reached. Aborts the stream if the
+   * extra space is full too.
    */
   final void say(Packet packet) {
     if (outbox.queuedBytes() > context.limits.queueBytes(kind) + MOST_SAID_BYTES) {
-      context.warnings.warn("a peer does not read", name(), "its stream is ended");
-      abort("it does not read");
+      context.warnings.warn(
+          "a peer is not reading", name(), "closing the stream because its send queue is full");
+      abort("the peer is not reading");
     } else {
       outbox.add(List.of(packet));
     }
   }
 
-  /** Ends the stream: what waits is dropped, the other side is told why. Any thread. */
+  /** Discards queued packets, sends the reason to the peer and closes the stream. Thread-safe. */
   final void reset(String reason) {
     if (ended) {
       return;
@@ -290,33 +301,33 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
     end(reason);
   }
 
-  /** Ends the stream in order, when what waits was sent. Any thread. */
+  /** Closes the stream gracefully, after sending the queued packets. Thread-safe. */
   final void end(String reason) {
     leave();
     endCall(reason);
   }
 
-  /** Ends the stream at once: what came makes no sense. Any thread. */
+  /** Closes the stream immediately, for example after a protocol error. Thread-safe. */
   final void abort(String reason) {
     leave();
     abortCall(reason);
   }
 
-  /** Whatever was thrown on this stream ends this stream, and nothing else. */
+  /** Aborts this stream after an unexpected exception. Other streams are unaffected. */
   @Override
   public final void failed(Throwable why) {
     context.warnings.warn("a stream failed", name(), InputBounds.text(why.toString()));
     abort("failed: " + InputBounds.text(why.toString()));
   }
 
-  /** Nothing passes any more; the host hears of it soon, from another thread. */
+  /** Stops all traffic now, and notifies the handler later from the timer thread. */
   private void leave() {
     ended = true;
     links.values().forEach(GroupStreamBinding::end);
     context.after(0, this::gone);
   }
 
-  /** The stream is no more. */
+  /** Unregisters the closed stream and reports its bindings as closed. May be called repeatedly. */
   final void gone() {
     ended = true;
     boolean wasOpen = context.streams.remove(this);
@@ -334,7 +345,10 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
     }
   }
 
-  /** Calls the handler; what it throws is its own. */
+  /**
+   * Runs a task under the handler lock, unless the transport is closed. An exception aborts only
+   * this stream.
+   */
   final void inOrder(Runnable task) {
     order.lock();
     try {

@@ -23,9 +23,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
-/** The parts that all connections of one host share. */
+/** The state and collaborators that all connections of one host share. Thread-safe. */
 public final class TransportContext {
-  /** Finds the stream that was admitted for a directory; no other directory's is in its place. */
+  /**
+   * Routing key for outgoing messages. It includes the incarnation, so a message never reaches
+   * another replica with the same node ID.
+   */
   record Route(GroupId group, Peer peer, ConnectionKind kind, boolean dialled) {}
 
   private static final long CALLBACK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -40,7 +43,7 @@ public final class TransportContext {
   public final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
   final Map<Route, GroupStreamBinding> routes = new ConcurrentHashMap<>();
 
-  /** All streams on which a node has said its name, from either side. */
+  /** All inbound and outbound streams whose node hello has been accepted. */
   public final Set<PeerStream> streams = ConcurrentHashMap.newKeySet();
 
   final PeerExitDetector departures = new PeerExitDetector(this);
@@ -76,12 +79,12 @@ public final class TransportContext {
     return new Packet.NodeHello(HelloValidator.PROTOCOL, local, kind.code());
   }
 
-  /** A number for a connection that is being dialled; they grow, from 1. */
+  /** Returns an ID for a new outgoing connection. IDs increase from 1. */
   long nextConnection() {
     return connections.incrementAndGet();
   }
 
-  /** That peer dialled us, so it can be dialled. */
+  /** Reports that the peer has connected to this host, so it is probably reachable. */
   void seen(NodeId peer) {
     seen.accept(peer);
   }
@@ -96,7 +99,7 @@ public final class TransportContext {
     return link != null && link.send(message);
   }
 
-  /** Ends each stream that was admitted for that directory. */
+  /** Closes every stream on which the given replica is admitted. */
   public void reset(GroupId group, Peer peer, String reason) {
     for (ConnectionKind kind : ConnectionKind.values()) {
       for (boolean dialled : new boolean[] {true, false}) {
@@ -108,7 +111,7 @@ public final class TransportContext {
     }
   }
 
-  /** Runs a task later on the timer's thread; never, if the transport is closed. */
+  /** Runs a task on the timer thread after a delay. Does nothing once the transport is closed. */
   public void after(long nanos, Runnable task) {
     timer.after(nanos, task);
   }
@@ -121,14 +124,14 @@ public final class TransportContext {
     return closed;
   }
 
-  /** The handler is told nothing more once this has returned. */
+  /** Prevents further handler callbacks, and waits briefly for those in progress. */
   public void close() {
     closed = true;
     streams.forEach(stream -> awaitCallback(stream.order));
     awaitCallback(departures.telling);
   }
 
-  /** Returns when the handler is not being called under that lock, or after a second. */
+  /** Waits up to one second for the callback that holds the lock to finish. */
   private static void awaitCallback(ReentrantLock held) {
     try {
       if (held.tryLock(CALLBACK_NANOS, TimeUnit.NANOSECONDS)) {

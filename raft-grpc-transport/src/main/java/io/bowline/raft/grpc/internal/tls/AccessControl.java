@@ -27,8 +27,8 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides who may speak on a stream of one transport; without TLS everybody may. Safe from any
- * thread.
+ * Authenticates and authorizes the callers of one transport. Without TLS, every caller is allowed.
+ * Thread-safe.
  */
 public final class AccessControl {
   public static final Metadata.Key<String> AUTHORIZATION =
@@ -37,11 +37,11 @@ public final class AccessControl {
 
   private static final Caller ANYBODY = new Caller(Caller.Role.CLIENT, "anybody");
 
-  /** The services of a host. */
+  /** The gRPC services that a host exposes. */
   public enum Door {
     PEER("a peer"),
     CLIENT("a client"),
-    HEALTH("a question for health"),
+    HEALTH("a health check"),
     ADMIN("an operator");
 
     public final String who;
@@ -55,7 +55,7 @@ public final class AccessControl {
     }
   }
 
-  /** Somebody is not let in; the message is for both sides. */
+  /** Thrown when a caller is rejected. The message is logged and may be sent to the caller. */
   public static final class Refused extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -102,7 +102,7 @@ public final class AccessControl {
     problems.unless(tls == null || !plaintext, "tls and plaintext are both set: set one of them");
   }
 
-  /** Then no request need be looked at. */
+  /** Returns whether per-request authorization can be skipped. */
   public boolean allowsAllGroups() {
     return authorizer.equals(Authorizer.ALL_GROUPS);
   }
@@ -115,7 +115,7 @@ public final class AccessControl {
     return dialling;
   }
 
-  /** Of a listener: the certificate must be that node's. */
+  /** Checks that the local certificate identifies this node and cluster. */
   public void requireOwn(LocalNode local) throws IOException {
     if (tls == null) {
       return;
@@ -127,26 +127,26 @@ public final class AccessControl {
       throw new IOException(
           "this is "
               + wanted
-              + ", and "
+              + ", but "
               + tls.describeOwn()
-              + ": give it one for bowline://"
+              + ": use a certificate for bowline://"
               + local.cluster()
               + "/node/"
               + local.node());
     }
   }
 
-  /** For a connection that was accepted; null without TLS. */
+  /** Creates the TLS engine for an accepted connection. Returns null without TLS. */
   public @Nullable SSLEngine answering() {
     return tls == null ? null : NettyTls.answering(tls, tokens != null);
   }
 
-  /** Why the handshake of a connection that was accepted has failed. */
+  /** Explains why the TLS handshake of an accepted connection failed. */
   public String failedHandshake(Throwable cause) {
     if (isNoTls(Throwables.getCausalChain(cause))) {
-      return "the other side speaks plaintext, or nothing that is known";
+      return "the remote side uses plaintext or an unknown protocol";
     }
-    return "the other side was refused, or has refused this node ("
+    return "the remote side was refused, or has refused this node ("
         + InputBounds.text(cause)
         + "); "
         + Objects.requireNonNull(tls).describeOwn();
@@ -157,7 +157,7 @@ public final class AccessControl {
         .anyMatch(cause -> cause.getClass().getSimpleName().equals("NotSslRecordException"));
   }
 
-  /** Of this side's certificate; infinite without one. */
+  /** Returns the days until the local certificate chain expires; infinite without a certificate. */
   public double daysLeft() {
     return tls == null ? Double.POSITIVE_INFINITY : tls.daysLeft();
   }
@@ -167,7 +167,7 @@ public final class AccessControl {
     return tls == null ? List.of() : tls.problems();
   }
 
-  /** From now on until {@link #close} new files are taken. */
+  /** Starts reloading the TLS files periodically, until {@link #close}. */
   public synchronized void open() {
     if (tls != null) {
       unwatch = tls.watch();
@@ -178,7 +178,7 @@ public final class AccessControl {
     unwatch.run();
   }
 
-  /** Who comes to that service. */
+  /** Authenticates the caller of a stream and checks that its role may use the service. */
   public Caller caller(Door door, Attributes connection, Metadata headers) throws Refused {
     if (tls == null) {
       return ANYBODY;
@@ -200,7 +200,9 @@ public final class AccessControl {
     return caller;
   }
 
-  /** A reason as the other side may hear it: with TLS, who has no certificate learns nothing. */
+  /**
+   * Returns the rejection reason to send. With TLS, a caller without a certificate gets no details.
+   */
   public String told(Attributes connection, String reason) {
     return tls == null || certificate(connection) != null ? reason : "refused";
   }
@@ -209,7 +211,10 @@ public final class AccessControl {
     return Certificates.of(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
   }
 
-  /** The node at the other end of that connection; null without TLS. */
+  /**
+   * Returns the node ID in the remote certificate, or null without TLS. Throws if the caller is not
+   * a node.
+   */
   public @Nullable String node(Attributes connection) throws Refused {
     if (tls == null) {
       return null;
@@ -219,13 +224,14 @@ public final class AccessControl {
       throw new Refused(
           caller == null
               ? "a peer needs a certificate"
-              : "only a node is a peer, and this is the certificate of " + caller);
+              : "a peer needs a node certificate, but this is the certificate of " + caller);
     }
     return caller.name();
   }
 
   /**
-   * The client of a stream: by its token if it has one that can be judged, else by its certificate.
+   * Authenticates a client by its token if it sent one and an authenticator is set, otherwise by
+   * its certificate.
    */
   private Caller client(Attributes connection, Metadata headers) throws Refused {
     String token = headers.get(AUTHORIZATION);
@@ -243,13 +249,16 @@ public final class AccessControl {
 
   private static String nameOf(Authenticator judge, String token) throws Refused {
     try {
-      return judge.nameOf(token).orElseThrow(() -> new Refused("its token proves nothing"));
-    } catch (RuntimeException | Error e) { // its message may quote the token
-      throw new Refused("its token could not be judged: " + e.getClass().getName());
+      return judge.nameOf(token).orElseThrow(() -> new Refused("invalid token"));
+    } catch (RuntimeException | Error e) { // Omit the message, which may contain the token.
+      throw new Refused("the authenticator threw " + e.getClass().getName());
     }
   }
 
-  /** The handshake has judged the certificate; but a connection may be older than its end. */
+  /**
+   * Returns the identity in the remote certificate, or null. Rechecks the dates, because the
+   * certificate may have expired since the TLS handshake.
+   */
   private static @Nullable Caller holder(Attributes connection) throws Refused {
     X509Certificate certificate = certificate(connection);
     if (certificate == null) {
@@ -263,7 +272,7 @@ public final class AccessControl {
     return name == null ? null : name.caller();
   }
 
-  /** Why that client may not use that group; null if it may. */
+  /** Returns why the caller may not use the group, or null if it may. */
   public @Nullable String forbids(Caller caller, GroupId group) {
     try {
       return authorizer.allows(caller, group)
@@ -278,19 +287,19 @@ public final class AccessControl {
     }
   }
 
-  /** The end of a stream that was dialled, in words, with what is known if TLS has ended it. */
+  /** Describes why an outgoing stream closed, with certificate details if TLS may be the cause. */
   public String describe(Status status, boolean wasOpen) {
     List<Throwable> causes =
         status.getCause() == null ? List.of() : Throwables.getCausalChain(status.getCause());
     if (isNoTls(causes)) {
-      return "it speaks plaintext, and this side TLS";
+      return "the remote side uses plaintext, but this side uses TLS";
     }
     Optional<Throwable> refusedHere =
         causes.stream().filter(CertificateException.class::isInstance).findFirst();
     if (refusedHere.isPresent()) {
       return String.valueOf(refusedHere.get().getMessage());
     }
-    // An alert may be overtaken by the end of its connection.
+    // The connection may close before the TLS alert arrives.
     boolean mayBeOfTls =
         !wasOpen
             && status.getCode() == Status.Code.UNAVAILABLE

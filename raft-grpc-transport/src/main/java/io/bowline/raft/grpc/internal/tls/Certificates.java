@@ -19,8 +19,8 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the name in a certificate: the one alternative name {@code bowline://CLUSTER/ROLE/NAME}. No
- * name server is asked.
+ * Inspects certificates. A certificate's identity is its single subject alternative name of the
+ * form {@code bowline://CLUSTER/ROLE/NAME}. DNS plays no part.
  */
 public final class Certificates {
   static final String FORM =
@@ -30,7 +30,7 @@ public final class Certificates {
   private static final Pattern NAME =
       Pattern.compile("bowline://([\\w.-]{1,63})/(node|client|admin)/([\\w.-]{1,63})");
 
-  /** The holder of a certificate. */
+  /** The identity in a certificate. */
   record Name(String cluster, Caller caller) {
     @Override
     public String toString() {
@@ -40,7 +40,7 @@ public final class Certificates {
 
   private Certificates() {}
 
-  /** Null if it has none, or several: nobody shall have to guess which one counts. */
+  /** Returns the certificate's identity, or null if it has none or more than one. */
   static @Nullable Name name(X509Certificate certificate) {
     List<Matcher> found =
         uris(certificate).stream().map(NAME::matcher).filter(Matcher::matches).toList();
@@ -72,7 +72,10 @@ public final class Certificates {
     }
   }
 
-  /** Why it does not hold at that time; null if it does. */
+  /**
+   * Returns why the certificate is outside its validity period at {@code now}, or null if it is
+   * valid.
+   */
   static @Nullable String untimely(X509Certificate certificate, Instant now) {
     if (now.isAfter(certificate.getNotAfter().toInstant())) {
       return "it has expired";
@@ -82,14 +85,16 @@ public final class Certificates {
         : null;
   }
 
-  /** Until a little after that time; at most a century. */
+  /**
+   * Returns the nanoseconds until just after {@code end}, capped at a century to avoid overflow.
+   */
   public static long nanosUntil(Instant end) {
     long millis =
         Math.min(Duration.between(Instant.now(), end).toMillis(), TimeUnit.DAYS.toMillis(36_500));
     return TimeUnit.MILLISECONDS.toNanos(millis + 10);
   }
 
-  /** That of the other side; null if it has shown none. */
+  /** Returns the remote side's leaf certificate, or null if it presented none. */
   public static @Nullable X509Certificate of(@Nullable SSLSession session) {
     try {
       return session == null ? null : (X509Certificate) session.getPeerCertificates()[0];
@@ -102,7 +107,7 @@ public final class Certificates {
     return "the certificate of " + describe(certificate) + ", is refused: " + why;
   }
 
-  /** For the log; a stranger may have written all of it. */
+  /** Describes a certificate for logs. Its names are untrusted, so they are sanitized. */
   static String describe(X509Certificate certificate) {
     Name name = name(certificate);
     return (name == null ? quoted(certificate.getSubjectX500Principal()) : name)

@@ -105,7 +105,7 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
       }
       return null;
     } catch (CertificateException e) {
-      return "no authority here vouches for it ("
+      return "it does not chain to a trusted CA ("
           + InputBounds.text(Throwables.getRootCause(e))
           + ")";
     }
@@ -118,7 +118,9 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
     if (!name.cluster().equals(cluster)) {
       return "this is cluster '" + cluster + "'";
     }
-    return wasDialled && name.caller().role() != Caller.Role.NODE ? "only a node may answer" : null;
+    return wasDialled && name.caller().role() != Caller.Role.NODE
+        ? "a server must have a node certificate"
+        : null;
   }
 
   @Override
@@ -155,7 +157,10 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
     check(chain, kind, true);
   }
 
-  /** None: who dials shall show what it has, and be told what is wrong with it. */
+  /**
+   * Returns no issuers, so that a client always presents its certificate and any problem with it
+   * can be reported.
+   */
   @Override
   public X509Certificate[] getAcceptedIssuers() {
     return new X509Certificate[0];

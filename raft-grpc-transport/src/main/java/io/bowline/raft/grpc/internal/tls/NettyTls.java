@@ -20,8 +20,8 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
 /**
- * A {@link TlsContext} as gRPC takes it: {@code io.grpc} alone cannot ask for TLS 1.3 and the JDK's
- * provider.
+ * Adapts a {@link TlsContext} to gRPC. Uses Netty directly, because the {@code io.grpc} API cannot
+ * require TLS 1.3 or select the JDK provider.
  */
 final class NettyTls {
   private static final List<String> CIPHERS =
@@ -33,7 +33,7 @@ final class NettyTls {
     return NettySslContextChannelCredentials.create(context(tls));
   }
 
-  /** {@code takesTokens}: who has no certificate gets as far as a stream. */
+  /** Creates a server engine. If tokens are accepted, the client certificate is optional. */
   static SSLEngine answering(TlsContext tls, boolean takesTokens) {
     SSLEngine engine = tls.sslContext().createSSLEngine();
     SSLParameters wanted =
@@ -49,7 +49,7 @@ final class NettyTls {
     return engine;
   }
 
-  @SuppressWarnings("deprecation") // the one way to give netty a context of one's own
+  @SuppressWarnings("deprecation") // The only way to give Netty a custom SSLContext.
   private static SslContext context(TlsContext tls) {
     ApplicationProtocolConfig http2 =
         new ApplicationProtocolConfig(
@@ -70,7 +70,10 @@ final class NettyTls {
         false);
   }
 
-  /** Each connection is of the files as they are then, and resumes no session of older ones. */
+  /**
+   * Delegates to the latest credentials, so that a new connection uses the current files and never
+   * resumes a session from older ones.
+   */
   private static final class Newest extends SSLContextSpi {
     private final TlsContext tls;
 
@@ -80,7 +83,7 @@ final class NettyTls {
 
     @Override
     protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random) {
-      throw new UnsupportedOperationException("its files initialise it");
+      throw new UnsupportedOperationException("this context is initialized from its PEM files");
     }
 
     @Override

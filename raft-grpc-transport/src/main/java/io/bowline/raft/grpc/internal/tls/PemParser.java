@@ -15,18 +15,17 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Certificates and keys from their text; each exception's message goes on behind a file's name. */
+/** Parses PEM certificates and keys. Exception messages are phrased to follow a file name. */
 final class PemParser {
   private static final Pattern KEY =
       Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]+)-----END PRIVATE KEY-----");
 
   private PemParser() {}
 
-  /** At least one. */
+  /** Parses one or more certificates. */
   static List<X509Certificate> certificates(String text) throws GeneralSecurityException {
     if (!text.contains("-----BEGIN CERTIFICATE-----")) {
-      throw new GeneralSecurityException(
-          "has no BEGIN CERTIFICATE: give a file of certificates in PEM");
+      throw new GeneralSecurityException("has no BEGIN CERTIFICATE: use a PEM certificate file");
     }
     return CertificateFactory.getInstance("X.509")
         .generateCertificates(new ByteArrayInputStream(text.getBytes(ISO_8859_1)))
@@ -35,7 +34,7 @@ final class PemParser {
         .toList();
   }
 
-  /** The key of that certificate. */
+  /** Parses a private key and checks that it matches the certificate. */
   static PrivateKey key(String text, X509Certificate of) throws GeneralSecurityException {
     Matcher found = KEY.matcher(text);
     if (!found.find()) {
@@ -49,7 +48,7 @@ final class PemParser {
                 new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(found.group(1))));
     if (!isPair(key, of)) {
       throw new GeneralSecurityException(
-          "is not the key of the certificate: give both of one pair");
+          "is not the key of the certificate: use a matching key and certificate");
     }
     return key;
   }

@@ -109,7 +109,7 @@ public final class TlsContext {
       return "this side has no certificate";
     }
     String untimely = Certificates.untimely(own, Instant.now());
-    return "this side's certificate is of "
+    return "the local certificate identifies "
         + Certificates.describe(own)
         + (untimely == null ? "" : "; " + untimely);
   }

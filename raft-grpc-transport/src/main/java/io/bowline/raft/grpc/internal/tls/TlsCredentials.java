@@ -23,7 +23,8 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a {@link TlsContext} as they were at one time, all fitting each other.
+ * An immutable, consistent set of credentials, parsed from one read of a {@link TlsContext}'s
+ * files.
  *
  * @param chain the certificates sent in a handshake, leaf first; empty for a client without any
  * @param path the leaf and its issuers, including the trusted CA if the chain leads to one
@@ -35,9 +36,12 @@ record TlsCredentials(
     List<X509Certificate> path) {
   private static final int MOST_BYTES = 1 << 20;
 
-  /** One file, and the setting that names it. */
+  /** A PEM file and the name of the setting that refers to it. */
   record Source(String field, Path path) {
-    /** Its text, or why there is none; both are compared with the last time. */
+    /**
+     * Reads the file. An error is returned as part of the result, so that reloads can compare it
+     * too.
+     */
     Text read() {
       try (InputStream in = Files.newInputStream(path)) {
         return new Text(this, new String(in.readNBytes(MOST_BYTES), ISO_8859_1), null);
@@ -47,14 +51,14 @@ record TlsCredentials(
             "",
             "cannot be read ("
                 + e.getClass().getSimpleName()
-                + "): give a file that this user may read");
+                + "): check the path and its permissions");
       }
     }
   }
 
-  /** The content of one. */
+  /** The content of a PEM file, or the error from reading it. */
   record Text(Source source, String pem, @Nullable String unread) {
-    /** Null, and a problem is noted, if it is not what it should be. */
+    /** Parses the content. On failure, adds to {@code problems} and returns null. */
     <T> @Nullable T parse(Parser<T> parser, Problems problems) {
       String problem = unread;
       if (problem == null) {
@@ -64,14 +68,14 @@ record TlsCredentials(
           problem =
               e.getClass() == GeneralSecurityException.class
                   ? e.getMessage()
-                  : "is damaged, or of another kind (" + InputBounds.text(e) + ")";
+                  : "is corrupt or of the wrong type (" + InputBounds.text(e) + ")";
         }
       }
       problems.unless(false, "%s=%s %s", source.field(), source.path(), problem);
       return null;
     }
 
-    /** Never the key. */
+    /** Omits the content, which may be a private key. */
     @Override
     public String toString() {
       return source.toString();
@@ -83,7 +87,9 @@ record TlsCredentials(
     T parse(String pem) throws GeneralSecurityException;
   }
 
-  /** Of certificate, key and authorities; throws a ConfigException that names all that is wrong. */
+  /**
+   * Parses the certificate, key and CA files. Throws a ConfigException that lists every problem.
+   */
   static TlsCredentials of(
       Text certificate, Text key, Text authorities, ThrottledWarnings warnings) {
     Problems problems = new Problems("Tls");
@@ -102,7 +108,7 @@ record TlsCredentials(
     return create(secret, requireNonNull(chain), requireNonNull(trusted), cluster, warnings);
   }
 
-  /** Of authorities alone. */
+  /** Parses only the CA file, for a client without a certificate. */
   static TlsCredentials of(String cluster, Text authorities, ThrottledWarnings warnings) {
     Problems problems = new Problems("Tls");
     List<X509Certificate> trusted = authorities.parse(PemParser::certificates, problems);
@@ -126,7 +132,8 @@ record TlsCredentials(
           chain,
           chain.isEmpty() ? List.of() : CertificateChains.path(chain, trusted));
     } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalArgumentException("this JDK makes no TLS 1.3 of these files: " + e, e);
+      throw new IllegalArgumentException(
+          "this JDK cannot create a TLS 1.3 context from these files: " + e, e);
     }
   }
 
@@ -134,8 +141,7 @@ record TlsCredentials(
       throws GeneralSecurityException, IOException {
     char[] none = {};
     KeyStore store =
-        KeyStore.getInstance(
-            "JKS"); // in memory only; PKCS12 would derive a key from no password, slowly
+        KeyStore.getInstance("JKS"); // In memory only. PKCS12 would run a slow key derivation.
     store.load(null, null);
     store.setKeyEntry("own", key, none, chain.toArray(new X509Certificate[0]));
     KeyManagerFactory factory = KeyManagerFactory.getInstance("SunX509");
@@ -143,7 +149,7 @@ record TlsCredentials(
     return factory.getKeyManagers();
   }
 
-  /** The holder; null without a certificate. */
+  /** Returns the local identity, or null without a certificate. */
   Certificates.@Nullable Name name() {
     X509Certificate own = own();
     return own == null ? null : Certificates.name(own);

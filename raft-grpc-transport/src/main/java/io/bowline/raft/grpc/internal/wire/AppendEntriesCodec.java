@@ -18,9 +18,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One {@code PeerPacket} that holds AppendEntries, written and read by hand in protobuf's form: a
- * header of varints, then the frames as they are. {@code group}, {@code term}, then the body, in
- * this order; {@link PeerBatchCodec} relies on it.
+ * A manual protobuf codec for a {@code PeerPacket} that holds AppendEntries: a header of varints,
+ * then the log entry frames unchanged. The field order is {@code group}, {@code term}, body; {@link
+ * PeerBatchCodec} relies on it.
  */
 final class AppendEntriesCodec implements PeerBatchCodec.Part {
   private static final int GROUP_TAG =
@@ -79,7 +79,7 @@ final class AppendEntriesCodec implements PeerBatchCodec.Part {
     append.entries().writeTo((bytes, offset, length) -> out.write(bytes, offset, length));
   }
 
-  /** Reads it; the frames stay where they are. */
+  /** Decodes a packet. The entries refer to {@code bytes} without copying. */
   static Packet decode(byte[] bytes, int offset, int length, @Nullable NodeId from)
       throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(bytes, offset, length);
@@ -131,12 +131,14 @@ final class AppendEntriesCodec implements PeerBatchCodec.Part {
     try {
       return EntryBatch.decode(bytes, from, to);
     } catch (CorruptFrameException | IllegalArgumentException e) {
-      throw new IOException(
-          "the frames of an AppendEntries are damaged: " + InputBounds.text(e), e);
+      throw new IOException("AppendEntries contains corrupt frames: " + InputBounds.text(e), e);
     }
   }
 
-  /** What the frames say of themselves, beside their checksums and their order among each other. */
+  /**
+   * Checks the ranges of the entries' indexes, terms and times. {@link EntryBatch} has already
+   * checked checksums and order.
+   */
   private static void requirePlausible(long term, EntryId prev, EntryBatch entries)
       throws IOException {
     InputBounds.atMost("prev_term", prev.term(), term);

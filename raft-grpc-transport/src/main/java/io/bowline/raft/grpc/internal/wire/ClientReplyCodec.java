@@ -25,12 +25,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's answers as {@code ReplyBatch} and back. Written by hand, for there is one for each
- * command, and generated code would make objects that nobody needs; refusals are rare and use that
+ * Encodes and decodes {@code ReplyBatch} messages. Every command has a reply, so the codec is
+ * manual to avoid the allocations of generated code. Rare replies, such as refusals, use generated
  * code.
  */
 public final class ClientReplyCodec {
-  /** What an answer may take beside its payload or text. */
+  /** Upper bound on the size of a reply, excluding its payload or text. */
   private static final int HEADER_BYTES = 64;
 
   private static final int REPLY_TAG =
@@ -47,19 +47,19 @@ public final class ClientReplyCodec {
   private static final int FOUNDED = io.bowline.raft.grpc.proto.ClientReply.FOUNDED_FIELD_NUMBER;
   private static final int MEMBERS = io.bowline.raft.grpc.proto.ClientReply.MEMBERS_FIELD_NUMBER;
 
-  /** The replies of one message. */
+  /** A decoded reply batch, with the server's hello if it had one. */
   public record Received(@Nullable ServerHello hello, List<ClientReply> replies) {}
 
   private ClientReplyCodec() {}
 
-  /** About what an answer takes, and never less. */
+  /** Returns an upper bound on the encoded size of a reply. */
   public static long byteLength(ClientReply reply) {
     return reply instanceof ClientReply.Done done
         ? (long) HEADER_BYTES + done.reply().length()
         : (long) HEADER_BYTES + length(reply);
   }
 
-  /** The answers as one message; encoded when gRPC takes it. */
+  /** Wraps the replies in one message, which is encoded when gRPC writes it. */
   public static OutgoingMessage encode(List<ClientReply> replies) {
     int[] lengths = new int[replies.size()];
     long total = 0;
@@ -92,7 +92,7 @@ public final class ClientReplyCodec {
     if (reply instanceof ClientReply.Members members) {
       return id + CodedOutputStream.computeMessageSize(MEMBERS, members(members));
     }
-    throw new AssertionError("no form for " + reply);
+    throw new AssertionError("cannot encode " + reply);
   }
 
   private static MemberAddresses members(ClientReply.Members news) {
@@ -104,7 +104,7 @@ public final class ClientReplyCodec {
   }
 
   private static ClientReply members(MemberAddresses in) throws IOException {
-    InputBounds.atMost("addresses of members", in.getAddressesCount(), Membership.MAX_MEMBERS);
+    InputBounds.atMost("member address count", in.getAddressesCount(), Membership.MAX_MEMBERS);
     return new ClientReply.Members(
         founding(in.getFounding()),
         InputBounds.number("index", in.getIndex()),
@@ -183,12 +183,12 @@ public final class ClientReplyCodec {
               .setAsked(founding(other.asked()))
               .setHere(founding(other.here())));
     } else {
-      throw new AssertionError("no form for " + refusal);
+      throw new AssertionError("cannot encode " + refusal);
     }
     return out.build();
   }
 
-  /** Reads what {@link #encode} wrote. */
+  /** Decodes a reply batch. Throws IOException if it is malformed. */
   public static Received decode(byte[] bytes) throws IOException {
     ServerHello hello = null;
     List<ClientReply> replies = new ArrayList<>();
@@ -196,7 +196,7 @@ public final class ClientReplyCodec {
     try {
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         if (tag == REPLY_TAG) {
-          InputBounds.atMost("replies of one message", replies.size() + 1L, InputBounds.ITEMS);
+          InputBounds.atMost("replies per message", replies.size() + 1L, InputBounds.ITEMS);
           replies.add(reply(in, bytes));
         } else if (tag == HELLO_TAG) {
           hello = ServerHello.parseFrom(in.readByteArray());
@@ -205,7 +205,7 @@ public final class ClientReplyCodec {
         }
       }
     } catch (IllegalArgumentException e) {
-      throw new IOException("a node's reply is at fault: " + InputBounds.text(e), e);
+      throw new IOException("malformed reply: " + InputBounds.text(e), e);
     }
     return new Received(hello, replies);
   }
@@ -215,7 +215,7 @@ public final class ClientReplyCodec {
     long id = 0;
     long index = 0;
     Payload done = null;
-    String unknown = "an answer of a kind that this version does not know";
+    String unknown = "the reply type is unknown to this client version";
     ClientRefused refused = null;
     MemberAddresses members = null;
     io.bowline.raft.grpc.proto.FoundingId founded = null;

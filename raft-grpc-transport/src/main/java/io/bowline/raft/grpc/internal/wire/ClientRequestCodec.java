@@ -23,12 +23,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's requests as {@code ClientBatch} and back, by hand: no object is made for a request but
- * the request. A group's name is written once for all requests of a batch that follow it.
+ * Encodes and decodes {@code ClientBatch} messages manually, to avoid intermediate objects. Within
+ * a batch, the group name and session key are written only when they change.
  */
 public final class ClientRequestCodec {
   /**
-   * What a request may take beside its payload: ten numbers of at most 11 bytes, a name, a trace.
+   * Upper bound on the size of a request, excluding its payload: ten numbers of up to 11 bytes, a
+   * group name and a trace context.
    */
   private static final int HEADER_BYTES = 224;
 
@@ -70,15 +71,15 @@ public final class ClientRequestCodec {
   private static final int FOUNDING_LOW =
       io.bowline.raft.grpc.proto.ClientRequest.AT_LEAST_FOUNDING_LOW_FIELD_NUMBER;
 
-  /** The requests of one message. */
+  /** A decoded request batch, with the client's hello if it had one. */
   public record Received(
       @Nullable ClientHello hello, List<ClientRequest> requests, boolean opensSessions) {}
 
   /**
-   * The names in the requests before, in the same message: they are not sent again.
+   * The values that a request inherits from earlier requests in its batch unless it overrides them.
    *
-   * @param group null in front of the first request
-   * @param key of the newest request that has one
+   * @param group the previous request's group; null before the first request
+   * @param key the most recent session key; null if there was none
    */
   private record Before(@Nullable GroupId group, @Nullable SessionKey key) {
     static final Before NOTHING = new Before(null, null);
@@ -96,7 +97,7 @@ public final class ClientRequestCodec {
 
   private ClientRequestCodec() {}
 
-  /** About what a request takes, and never less. */
+  /** Returns an upper bound on the encoded size of a request. */
   public static long byteLength(ClientRequest request) {
     Payload payload = payload(request);
     return HEADER_BYTES + (payload == null ? 0L : payload.length());
@@ -124,7 +125,7 @@ public final class ClientRequestCodec {
     return request instanceof ClientRequest.CloseSession close ? close.session() : null;
   }
 
-  /** The requests as one message; encoded when gRPC takes it. */
+  /** Wraps the requests in one message, which is encoded when gRPC writes it. */
   public static OutgoingMessage encode(List<ClientRequest> requests) {
     int[] lengths = new int[requests.size()];
     long total = 0;
@@ -208,7 +209,7 @@ public final class ClientRequestCodec {
     } else if (request instanceof ClientRequest.Greet greet) {
       out.writeMessage(GREET, greet(greet));
     } else {
-      throw new AssertionError("no form for " + request);
+      throw new AssertionError("cannot encode " + request);
     }
   }
 
@@ -232,12 +233,12 @@ public final class ClientRequestCodec {
     return new TraceContext(trace.getTraceHigh(), trace.getTraceLow(), trace.getSpan());
   }
 
-  /** What is overdue has no time left; the wire knows no negative numbers. */
+  /** Clamps the timeout to the unsigned wire range. An overdue request gets 0. */
   private static long timeoutNanos(ClientRequest request) {
     return Math.min(Math.max(0, request.timeoutNanos()), InputBounds.LARGEST);
   }
 
-  /** Reads what {@link #encode} wrote; payloads stay where they are. */
+  /** Decodes a request batch. The payloads refer to {@code bytes} without copying. */
   public static Received decode(byte[] bytes) throws IOException {
     ClientHello hello = null;
     boolean opensSessions = false;
@@ -248,7 +249,7 @@ public final class ClientRequestCodec {
       int count = 0;
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         if (tag == REQUEST_TAG) {
-          InputBounds.atMost("requests of one message", ++count, InputBounds.ITEMS);
+          InputBounds.atMost("requests per message", ++count, InputBounds.ITEMS);
           ClientRequest request = request(in, bytes, before);
           if (request != null) {
             before = before.and(request);
@@ -262,7 +263,7 @@ public final class ClientRequestCodec {
         }
       }
     } catch (IllegalArgumentException e) {
-      throw new IOException("a client's request is at fault: " + InputBounds.text(e), e);
+      throw new IOException("malformed request: " + InputBounds.text(e), e);
     }
     return new Received(hello, requests, opensSessions);
   }
@@ -331,7 +332,7 @@ public final class ClientRequestCodec {
     if (group == null) {
       throw new IOException("the first request of a batch names no group");
     }
-    if (kind == QUERY) { // it has no session
+    if (kind == QUERY) { // Queries have no session.
       return new ClientRequest.Query(
           id, group, timeoutNanos, payload, toReadMode(mode, modeValue, foundingHigh, foundingLow));
     }
@@ -399,7 +400,7 @@ public final class ClientRequestCodec {
     } else if (mode instanceof ReadMode.AtMostOld old) {
       out.writeUInt64(AT_MOST_OLD, old.ageNanos());
     } else if (!(mode instanceof ReadMode.Linearizable)) {
-      throw new AssertionError("no form for " + mode);
+      throw new AssertionError("cannot encode " + mode);
     }
   }
 

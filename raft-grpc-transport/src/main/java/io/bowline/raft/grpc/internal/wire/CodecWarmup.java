@@ -21,9 +21,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /**
- * Encodes and decodes, once in a JVM, what a follower first meets when its leader goes: votes,
- * clients, refusals. Loading that code takes longer than an election, and would be part of the gap
- * that clients see.
+ * Loads the codec classes for messages that a follower first sees during failover: votes, client
+ * requests and refusals. Loading them takes longer than an election and would extend the outage.
  */
 public final class CodecWarmup {
   private static final AtomicBoolean DONE = new AtomicBoolean();
@@ -34,7 +33,7 @@ public final class CodecWarmup {
 
   private CodecWarmup() {}
 
-  /** Sends nothing to anybody. */
+  /** Encodes and decodes sample messages in memory, once per JVM. */
   public static void once() throws IOException {
     if (!DONE.compareAndSet(false, true)) {
       return;

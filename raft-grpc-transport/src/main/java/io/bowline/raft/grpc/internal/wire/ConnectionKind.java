@@ -2,13 +2,16 @@ package io.bowline.raft.grpc.internal.wire;
 
 import io.bowline.raft.model.Message;
 
-/** The two kinds of connections between two nodes: a heartbeat never waits behind data. */
+/**
+ * The kinds of connection between two nodes. They are separate so that bulk data never delays a
+ * heartbeat.
+ */
 public enum ConnectionKind {
-  /** Votes, heartbeats, hand-overs and read indexes. */
+  /** Carries votes, heartbeats, leadership transfers and ReadIndex requests. */
   CONTROL(1, "Control"),
-  /** AppendEntries and the answers to them. */
+  /** Carries AppendEntries requests and replies. */
   ENTRIES(2, "Entries"),
-  /** Parts of snapshots, and the answers to them; dialled when the first one is to be sent. */
+  /** Carries snapshot chunks and replies. Opened when first needed. */
   SNAPSHOTS(3, "Snapshots");
 
   private final int code;
@@ -19,17 +22,17 @@ public enum ConnectionKind {
     this.rpc = rpc;
   }
 
-  /** Its number on the wire. */
+  /** Returns the code that identifies this kind in a node hello. */
   public int code() {
     return code;
   }
 
-  /** Its method in {@code raft.proto}. */
+  /** Returns the RPC method name in {@code raft.proto}. */
   public String rpc() {
     return rpc;
   }
 
-  /** The connection on which such a message travels. */
+  /** Returns the kind of connection that carries the message. */
   public static ConnectionKind of(Message message) {
     if (message instanceof Message.AppendEntries || message instanceof Message.AppendReply) {
       return ENTRIES;
@@ -39,7 +42,10 @@ public enum ConnectionKind {
     return isOfSnapshot ? SNAPSHOTS : CONTROL;
   }
 
-  /** Requests go out on the asker's own connection, answers come back on the same. */
+  /**
+   * Returns whether the message is a reply. A request uses the sender's outbound stream, and its
+   * reply returns on that same stream.
+   */
   public static boolean isReply(Message message) {
     return message instanceof Message.AppendReply
         || message instanceof Message.SnapshotReply

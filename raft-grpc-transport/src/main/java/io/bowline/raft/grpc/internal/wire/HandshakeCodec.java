@@ -20,7 +20,7 @@ import io.bowline.raft.transport.GroupWord;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The words of a group's handshake to their packets and back. */
+/** Converts group handshake messages to and from protobuf. */
 final class HandshakeCodec {
   private HandshakeCodec() {}
 
@@ -72,7 +72,7 @@ final class HandshakeCodec {
               .setIncarnationLow(removed.directory().low())
               .setIndex(removed.index()));
     } else {
-      throw new AssertionError("no form for " + word);
+      throw new AssertionError("cannot encode " + word);
     }
   }
 
@@ -139,7 +139,7 @@ final class HandshakeCodec {
         group(in.getGroup()),
         number(in.getNumber()),
         new Incarnation(in.getIncarnationHigh(), in.getIncarnationLow()),
-        InputBounds.ordinal("index of a removal", in.getIndex()));
+        InputBounds.ordinal("removal index", in.getIndex()));
   }
 
   private static GroupId group(String name) throws IOException {
@@ -147,7 +147,7 @@ final class HandshakeCodec {
   }
 
   private static long number(long number) throws IOException {
-    return InputBounds.ordinal("number of a hello", number);
+    return InputBounds.ordinal("hello number", number);
   }
 
   private static DirectoryState read(Directory in) throws IOException {
@@ -161,9 +161,11 @@ final class HandshakeCodec {
         InputBounds.text(in.getAddress()));
   }
 
-  /** The nonce is any 64 bits: it is compared, and nothing else. */
+  /**
+   * Decodes a boot ID. The nonce needs no range check, because it is only compared for equality.
+   */
   private static StartPair read(io.bowline.raft.grpc.proto.StartPair in) throws IOException {
-    return new StartPair(InputBounds.ordinal("start counter", in.getCounter()), in.getNonce());
+    return new StartPair(InputBounds.ordinal("boot counter", in.getCounter()), in.getNonce());
   }
 
   private static int code(Founding.State state) {
@@ -184,7 +186,7 @@ final class HandshakeCodec {
       case 3 -> new Founding(Founding.State.JOINING, record);
       default ->
           throw new IOException(
-              "founding=" + Integer.toUnsignedString(in.getFounding()) + " is no state");
+              "unknown bootstrap state " + Integer.toUnsignedString(in.getFounding()));
     };
   }
 
@@ -195,11 +197,11 @@ final class HandshakeCodec {
     try {
       Membership record = Membership.decode(bytes.asReadOnlyByteBuffer());
       if (!ByteString.copyFrom(record.encode()).equals(bytes)) {
-        throw new IOException("the founding record is not written as it is read");
+        throw new IOException("the bootstrap record is not canonically encoded");
       }
       return record;
     } catch (RuntimeException e) {
-      throw new IOException("the founding record cannot be read: " + InputBounds.text(e), e);
+      throw new IOException("malformed bootstrap record: " + InputBounds.text(e), e);
     }
   }
 }

@@ -5,58 +5,58 @@ import io.bowline.raft.transport.LocalNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The judgement of the first words on a connection (docs/design/wire-protocol.md): version, cluster
- * and node must fit. Members, initial lists and restored copies are judged by each group's handler.
+ * Validates the node hello that opens a connection: protocol version, cluster and node ID
+ * (docs/design/wire-protocol.md). Each group's own handshake checks membership, initial member
+ * lists and restored copies.
  */
 public final class HelloValidator {
-  /** Raised when an older node could not follow; two nodes of different numbers do not talk. */
+  /**
+   * The wire protocol version. Increase it only for incompatible changes, because nodes with
+   * different versions refuse to connect.
+   */
   public static final int PROTOCOL = 2;
 
   private HelloValidator() {}
 
   /**
-   * Why the other side's first words end the connection, in a sentence; {@code null} if they do
-   * not.
+   * Returns why the remote hello must be rejected, or {@code null} if it is valid.
    *
-   * @param expected the node that we dialled; {@code null} if we were dialled
+   * @param expected the node that this side dialed; {@code null} for an inbound connection
    */
   public static @Nullable String refusal(
       LocalNode own, ConnectionKind kind, @Nullable NodeId expected, Packet.NodeHello hello) {
     LocalNode node = hello.node();
     if (hello.protocol() != PROTOCOL) {
       return node.node()
-          + " speaks protocol "
+          + " uses protocol "
           + hello.protocol()
-          + ", "
+          + ", but "
           + own.node()
-          + " speaks "
+          + " uses "
           + PROTOCOL
-          + ": bring both to one version";
+          + ": run compatible versions";
     }
     if (!node.cluster().equals(own.cluster())) {
       return node.node()
-          + " is of cluster '"
+          + " belongs to cluster '"
           + node.cluster()
-          + "', "
+          + "', but "
           + own.node()
-          + " of cluster '"
+          + " belongs to cluster '"
           + own.cluster()
-          + "': correct the address by which one found the other";
+          + "': check the peer address";
     }
     if (node.node().equals(own.node())) {
-      return "both sides call themselves "
-          + own.node()
-          + ": give each node an id of its own, and each member its own address";
+      return "both sides have node ID " + own.node() + ": give each node a unique ID and address";
     }
     if (expected != null && !expected.equals(node.node())) {
-      return "where "
-          + expected
-          + " was expected, "
-          + node.node()
-          + " answers: correct the address";
+      return "expected " + expected + " but reached " + node.node() + ": check the address";
     }
     if (hello.connection() != kind.code()) {
-      return "a hello for connection " + hello.connection() + " on connection " + kind.code();
+      return "received a hello for connection kind "
+          + hello.connection()
+          + " on connection kind "
+          + kind.code();
     }
     return null;
   }

@@ -10,14 +10,16 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message on its way out. gRPC asks for its length and lets it write itself into the buffer that
- * goes to the socket: large arrays are copied once, and nowhere else.
+ * An outgoing message of known length that encodes itself directly into gRPC's socket buffer, so
+ * that large arrays are copied only once.
  */
 public abstract class OutgoingMessage extends InputStream implements KnownLength, Drainable {
   private static final int BUFFER_BYTES = 4096;
   private static final int SMALL_BYTES = 8192;
 
-  /** Most messages under load are small: their bytes are put together here, and nothing is made. */
+  /**
+   * Per-thread buffer for encoding small messages, the common case, without allocating an array.
+   */
   private static final ThreadLocal<byte[]> SCRATCH =
       ThreadLocal.withInitial(() -> new byte[SMALL_BYTES]);
 
@@ -28,7 +30,7 @@ public abstract class OutgoingMessage extends InputStream implements KnownLength
     this.remaining = byteLength;
   }
 
-  /** Writes exactly as many bytes as were announced. */
+  /** Writes exactly the number of bytes that was passed to the constructor. */
   abstract void encode(CodedOutputStream out) throws IOException;
 
   @Override
@@ -54,7 +56,7 @@ public abstract class OutgoingMessage extends InputStream implements KnownLength
     return remaining;
   }
 
-  /** For receivers that cannot drain: a compressor, the in-process transport. */
+  /** Fallback for consumers that do not use {@link #drainTo}, such as the in-process transport. */
   @Override
   public final int read() throws IOException {
     int read = stream().read();

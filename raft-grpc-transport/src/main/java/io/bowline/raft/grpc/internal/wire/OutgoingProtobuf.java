@@ -4,7 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import java.io.IOException;
 
-/** A message of generated code on its way out. */
+/** An outgoing message backed by a generated protobuf class. */
 public final class OutgoingProtobuf extends OutgoingMessage {
   private final MessageLite message;
 

@@ -7,20 +7,23 @@ import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
 import org.jspecify.annotations.Nullable;
 
-/** One thing that a node says to another on a stream. */
+/** One item on a peer stream. A gRPC message carries a batch of packets. */
 public sealed interface Packet {
-  /** The first words, either way. {@code connection} is the code of {@link ConnectionKind}. */
+  /** The first packet in each direction. {@code connection} is a {@link ConnectionKind} code. */
   record NodeHello(int protocol, LocalNode node, int connection) implements Packet {}
 
-  /** A word of a group's handshake; {@code number} stands for the group from now on. */
+  /** A group handshake message. The sender's later packets identify the group by {@code number}. */
   record Said(int number, GroupWord word) implements Packet {}
 
-  /** Of a group, or of the whole connection; {@code notServed}: ask again later. */
+  /**
+   * Rejects a group, or the whole connection if {@code group} is null. {@code notServed} means that
+   * the group is not open on the sender, so the receiver should retry later.
+   */
   record Refused(@Nullable GroupId group, String reason, boolean notServed) implements Packet {}
 
-  /** A message of the group to which the sender gave that number. */
+  /** A Raft message. {@code group} is the number that the sender assigned in the handshake. */
   record Raft(int group, Message message) implements Packet {}
 
-  /** A word of the host itself. */
+  /** A host message: a control message between hosts that belongs to no group. */
   record Word(Payload bytes) implements Packet {}
 }

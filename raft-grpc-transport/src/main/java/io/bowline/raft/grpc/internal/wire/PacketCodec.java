@@ -37,7 +37,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** {@link Packet} to {@code PeerPacket} and back, but for AppendEntries: a pair for each. */
+/**
+ * Converts between {@link Packet} and {@code PeerPacket}. AppendEntries and snapshot messages have
+ * their own codecs.
+ */
 public final class PacketCodec {
   private PacketCodec() {}
 
@@ -61,7 +64,7 @@ public final class PacketCodec {
               .setReason(refused.reason())
               .setNotServed(refused.notServed()));
     } else {
-      throw new AssertionError("no form for " + packet);
+      throw new AssertionError("cannot encode " + packet);
     }
     return out.build();
   }
@@ -117,7 +120,7 @@ public final class PacketCodec {
     } else if (message instanceof Message.ReleaseReply) {
       out.setReleaseReply(ReleaseReply.getDefaultInstance());
     } else {
-      throw new AssertionError("no form for " + message);
+      throw new AssertionError("cannot encode " + message);
     }
   }
 
@@ -150,7 +153,7 @@ public final class PacketCodec {
     return out.build();
   }
 
-  /** The packet, or {@code null} if its body is of a kind that this version does not know. */
+  /** Decodes a packet. Returns {@code null} if its body type is unknown to this version. */
   static @Nullable Packet decode(PeerPacket in, @Nullable NodeId from) throws IOException {
     try {
       return switch (in.getBodyCase()) {
@@ -167,7 +170,7 @@ public final class PacketCodec {
         default -> new Packet.Raft(in.getGroup(), message(in, sender(from)));
       };
     } catch (IllegalArgumentException e) {
-      throw new IOException("a peer's packet is at fault: " + InputBounds.text(e), e);
+      throw new IOException("malformed packet: " + InputBounds.text(e), e);
     }
   }
 
@@ -183,7 +186,8 @@ public final class PacketCodec {
 
   private static Packet said(PeerPacket in, GroupWord word) throws IOException {
     if (in.getGroup() <= 0 || in.getGroup() > InputBounds.MAX_GROUPS) {
-      throw new IOException("a group of number " + Integer.toUnsignedString(in.getGroup()));
+      throw new IOException(
+          "group number out of range: " + Integer.toUnsignedString(in.getGroup()));
     }
     return new Packet.Said(in.getGroup(), word);
   }
@@ -240,7 +244,7 @@ public final class PacketCodec {
               id(in.getRequestVote().getLastIndex(), in.getRequestVote().getLastTerm()),
               in.getRequestVote().getTransfer());
       case VOTE_REPLY -> new Message.VoteReply(from, term, in.getVoteReply().getGranted());
-      default -> throw new IOException("a packet of kind " + in.getBodyCase() + " out of place");
+      default -> throw new IOException("unexpected packet type " + in.getBodyCase());
     };
   }
 
@@ -264,9 +268,9 @@ public final class PacketCodec {
     for (io.bowline.raft.grpc.proto.TermRun run : in.getRunsList()) {
       runs.add(
           new TermRun(
-              number("term of a run", run.getTerm()),
-              number("first of a run", run.getFirst()),
-              number("last of a run", run.getLast())));
+              number("runs.term", run.getTerm()),
+              number("runs.first", run.getFirst()),
+              number("runs.last", run.getLast())));
     }
     return new Message.AppendReply(
         from,

@@ -19,12 +19,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packets to one gRPC message and back, in the form of {@code PeerBatch}. Entries pass uncopied: on
- * the way out each array goes straight into gRPC's buffer, on the way in the batch is a slice of
- * the array that came.
+ * Encodes and decodes {@code PeerBatch} messages. Log entries need no intermediate copy: they are
+ * written straight into gRPC's buffer, and decoded as slices of the received array.
  */
 public final class PeerBatchCodec {
-  /** What a packet may take beside the frames in it. */
+  /** Upper bound on the size of a packet, excluding its entries or payload. */
   private static final int HEADER_BYTES = 128;
 
   private static final int HELLO_BYTES = 1024;
@@ -38,7 +37,9 @@ public final class PeerBatchCodec {
     return (field << 3) | wireType;
   }
 
-  /** About what a packet takes on the wire and in memory, and never less than on the wire. */
+  /**
+   * Estimates the size of a packet for queue accounting. The result is at least the encoded size.
+   */
   public static long byteLength(Packet packet) {
     if (packet instanceof Packet.Raft raft) {
       if (raft.message() instanceof Message.AppendEntries append) {
@@ -75,7 +76,7 @@ public final class PeerBatchCodec {
     return 3L * self.address().length() + (record == null ? 0 : record.encode().length);
   }
 
-  /** The packets as one message; encoded when gRPC takes it. */
+  /** Wraps the packets in one message, which is encoded when gRPC writes it. */
   public static OutgoingMessage encode(List<Packet> packets) {
     List<Part> parts = new ArrayList<>(packets.size());
     long total = 0;
@@ -104,10 +105,10 @@ public final class PeerBatchCodec {
   }
 
   /**
-   * Reads what {@link #encode} wrote; the array belongs to the packets afterwards.
+   * Decodes a batch. The packets take ownership of the array.
    *
-   * @param from the node at the other end, as its hello said; {@code null} before it
-   * @throws IOException if it is no such message, or a Raft message comes before the hello
+   * @param from the remote node, or {@code null} before its hello
+   * @throws IOException if the batch is malformed or a Raft message precedes the hello
    */
   public static List<Packet> decode(byte[] bytes, @Nullable NodeId from) throws IOException {
     List<Packet> packets = new ArrayList<>(1);
@@ -118,7 +119,7 @@ public final class PeerBatchCodec {
         in.skipField(tag);
         continue;
       }
-      InputBounds.atMost("packets of one message", ++count, InputBounds.ITEMS);
+      InputBounds.atMost("packets per message", ++count, InputBounds.ITEMS);
       int length = in.readRawVarint32();
       int start = in.getTotalBytesRead();
       in.skipRawBytes(length);
@@ -130,7 +131,10 @@ public final class PeerBatchCodec {
     return packets;
   }
 
-  /** By the tag of its body it is known before anything is made of it how much it may take. */
+  /**
+   * Decodes one packet. Reads the body's tag first, so that the size limit applies before parsing
+   * allocates memory.
+   */
   private static @Nullable Packet packet(byte[] bytes, int start, int length, @Nullable NodeId from)
       throws IOException {
     int body = body(bytes, start, length);
@@ -141,11 +145,14 @@ public final class PeerBatchCodec {
     if (body >= SnapshotCodec.CHUNK && body <= SnapshotCodec.STATE_LOST) {
       return SnapshotCodec.decode(bytes, start, length, from);
     }
-    InputBounds.atMost("bytes of a packet", length, mostBytes(body));
+    InputBounds.atMost("packet bytes", length, mostBytes(body));
     return PacketCodec.decode(PeerPacket.parser().parseFrom(bytes, start, length), from);
   }
 
-  /** A body that this version does not know may be a word of a later handshake. */
+  /**
+   * Returns the size limit for a body type. Unknown types get the handshake limit, because a later
+   * version may add handshake messages.
+   */
   private static int mostBytes(int body) {
     return switch (body) {
       case 0,
@@ -168,7 +175,7 @@ public final class PeerBatchCodec {
     };
   }
 
-  /** The number of the packet's body; 0 if it has none. */
+  /** Returns the field number of the packet's body, or 0 if it has none. */
   private static int body(byte[] bytes, int start, int length) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(bytes, start, length);
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -181,7 +188,7 @@ public final class PeerBatchCodec {
     return 0;
   }
 
-  /** The sender's name, which no message carries: it was said in the hello. */
+  /** Returns the sender, which is known only from the hello. Throws if no hello has arrived. */
   static NodeId sender(@Nullable NodeId from) throws IOException {
     if (from == null) {
       throw new IOException("a Raft message came before the hello");
@@ -189,7 +196,7 @@ public final class PeerBatchCodec {
     return from;
   }
 
-  /** What a field of bytes takes. */
+  /** Returns the encoded size of a bytes field. */
   static int length(int field, Payload payload) {
     return CodedOutputStream.computeTagSize(field)
         + CodedOutputStream.computeUInt32SizeNoTag(payload.length())
@@ -200,7 +207,7 @@ public final class PeerBatchCodec {
     payload.writeTo((bytes, offset, length) -> out.writeByteArray(field, bytes, offset, length));
   }
 
-  /** A field of bytes in the array that is being read: it stays where it is. */
+  /** Reads a bytes field as a slice of the input array, without copying. */
   static Payload payload(CodedInputStream in, byte[] bytes) throws IOException {
     int length = in.readRawVarint32();
     int start = in.getTotalBytesRead();
@@ -208,7 +215,7 @@ public final class PeerBatchCodec {
     return Payload.of(bytes, start, length);
   }
 
-  /** One packet, its length known. */
+  /** A packet that is ready to be written and knows its encoded length. */
   interface Part {
     int byteLength();
 

@@ -7,9 +7,9 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * The streams of {@code raft.proto} and {@code admin.proto}, described by hand: out goes an {@link
- * OutgoingMessage}, in comes the array that decoding slices. A damaged message is thus found in our
- * own callbacks, not inside of gRPC.
+ * Method descriptors for the streams in {@code raft.proto} and {@code admin.proto}. They send an
+ * {@link OutgoingMessage} and receive a raw byte array, so that decoders can slice the array and
+ * malformed messages fail in Bowline's callbacks instead of inside gRPC.
  */
 public final class RpcMethods {
   public static final String PEER = "bowline.raft.v1.Peer";
@@ -27,7 +27,7 @@ public final class RpcMethods {
 
         @Override
         public OutgoingMessage parse(InputStream stream) {
-          throw new UnsupportedOperationException("only written");
+          throw new UnsupportedOperationException("this marshaller is write-only");
         }
       };
 
@@ -35,7 +35,7 @@ public final class RpcMethods {
       new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(byte[] value) {
-          throw new UnsupportedOperationException("only read");
+          throw new UnsupportedOperationException("this marshaller is read-only");
         }
 
         @Override
@@ -50,12 +50,12 @@ public final class RpcMethods {
 
   private RpcMethods() {}
 
-  /** For the side that dials. */
+  /** Returns the client-side descriptor. */
   public static MethodDescriptor<OutgoingMessage, byte[]> dialed(String service, String rpc) {
     return describe(service, rpc, OUT, IN);
   }
 
-  /** For the side that answers. */
+  /** Returns the server-side descriptor. */
   public static MethodDescriptor<byte[], OutgoingMessage> served(String service, String rpc) {
     return describe(service, rpc, IN, OUT);
   }
@@ -78,7 +78,8 @@ public final class RpcMethods {
     byte[] bytes = new byte[stream.available()];
     int read = stream.readNBytes(bytes, 0, bytes.length);
     if (read != bytes.length || stream.read() >= 0) {
-      throw new IOException("a message of " + bytes.length + " bytes came in parts");
+      throw new IOException(
+          "message does not match its declared length of " + bytes.length + " bytes");
     }
     return bytes;
   }

@@ -17,8 +17,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of a snapshot, or the answer to one, as a {@code PeerPacket}: written and read by hand in
- * protobuf's form, so that the bytes of the part stay where they are.
+ * A manual protobuf codec for snapshot chunks and their replies, which avoids copying the chunk
+ * data.
  */
 final class SnapshotCodec implements PeerBatchCodec.Part {
   static final int CHUNK = 18;
@@ -26,8 +26,8 @@ final class SnapshotCodec implements PeerBatchCodec.Part {
   static final int STATE_LOST = 20;
 
   /**
-   * Fields of {@code SnapshotChunk}; {@code SnapshotReply} has the first three and offset, {@code
-   * StateLostReply} the first, and at_least in the place of offset.
+   * Field numbers of {@code SnapshotChunk}. {@code SnapshotReply} uses the first four. {@code
+   * StateLostReply} uses the first, and the offset's number for {@code at_least}.
    */
   private static final int REPLICATION = 1;
 
@@ -47,7 +47,7 @@ final class SnapshotCodec implements PeerBatchCodec.Part {
     this.bytes = bytes;
   }
 
-  /** Of a message of one of the two kinds; null of any other. */
+  /** Returns an encoder for a snapshot chunk or reply, or null for any other message. */
   static @Nullable SnapshotCodec of(int group, Message message) {
     try {
       if (message instanceof Message.SnapshotChunk chunk) {
@@ -58,7 +58,7 @@ final class SnapshotCodec implements PeerBatchCodec.Part {
       }
       return message instanceof Message.StateLostReply lost ? stateLost(group, lost) : null;
     } catch (IOException e) {
-      throw new AssertionError("an array takes all that is written to it", e);
+      throw new AssertionError("writing to a byte array cannot fail", e);
     }
   }
 
@@ -125,7 +125,7 @@ final class SnapshotCodec implements PeerBatchCodec.Part {
     bytes.writeTo((array, offset, length) -> out.write(array, offset, length));
   }
 
-  /** Reads each of them; the bytes of a part stay where they are. */
+  /** Decodes a snapshot packet. Chunk data refers to {@code bytes} without copying. */
   static Packet decode(byte[] bytes, int start, int length, @Nullable NodeId from)
       throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(bytes, start, length);
@@ -159,10 +159,10 @@ final class SnapshotCodec implements PeerBatchCodec.Part {
         case REPLICATION -> replication = InputBounds.small("replication", in.readUInt32());
         case ID_HIGH, ID_LOW -> numbers[field] = in.readFixed64();
         case OFFSET, SIZE, LAST_INDEX, LAST_TERM ->
-            numbers[field] = number("a number of a snapshot", in.readUInt64());
+            numbers[field] = number("snapshot offset, size, index or term", in.readUInt64());
         case BYTES -> {
           int length = in.readRawVarint32();
-          InputBounds.atMost("bytes of a snapshot's part", length, Message.MAX_CHUNK_BYTES);
+          InputBounds.atMost("snapshot chunk bytes", length, Message.MAX_CHUNK_BYTES);
           int at = start + in.getTotalBytesRead();
           in.skipRawBytes(length);
           part = Payload.of(bytes, at, length);

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The tokens of addresses, by a clock that the test turns. */
+/** Tests the per-address limits with a manual clock. */
 class AddressRateLimiterTest {
   private final AtomicLong now = new AtomicLong();
   private final AddressRateLimiter origins =
@@ -20,7 +20,7 @@ class AddressRateLimiterTest {
     now.addAndGet(TimeUnit.SECONDS.toNanos(seconds) + 1_000);
   }
 
-  /** So many connections come in that say nothing. */
+  /** Admits connections that send no hello until one is refused. Returns how many were admitted. */
   private int silent(String address) {
     for (int count = 0; ; count++) {
       try {
@@ -50,7 +50,7 @@ class AddressRateLimiterTest {
   void strangersOfManyAddressesLeaveTheTokensOfPeers() {
     origins.know("peer");
 
-    assertThat(IntStream.range(0, 100_000).map(i -> silent("stranger " + i)).sum()).isEqualTo(32);
+    assertThat(IntStream.range(0, 100_000).map(i -> silent("unknown " + i)).sum()).isEqualTo(32);
     assertThat(silent("peer")).isEqualTo(64);
   }
 

@@ -5,13 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** No time passes here, so nothing comes back into the bucket. */
+/** Tests the frame limiter with a stopped clock, so that its bucket never refills. */
 class FrameRateLimiterTest {
   private final FrameRateLimiter meter = new FrameRateLimiter(() -> 0);
 
   /**
-   * Netty writes a long message to an empty socket in 64 KiB and one byte, and that byte is a
-   * frame.
+   * Netty can split a large message into 64 KiB plus one byte, and send that byte as its own frame.
    */
   @Test
   void aByteBehindWholeFramesIsNoFlood() {

@@ -14,7 +14,7 @@ class NettyDecryptThrottleTest {
   private boolean hoards;
   private long now;
 
-  /** Each thing that it reads is the time that it takes. */
+  /** Each inbound message is a number: the nanoseconds that processing it takes. */
   private final EmbeddedChannel channel =
       new EmbeddedChannel(
           new NettyDecryptThrottle(() -> hoards, rests::add, () -> now),

@@ -17,7 +17,10 @@ import java.util.Objects;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
-/** Who is read in a room that is over its budget of bytes; the test is the thread of all. */
+/**
+ * Tests which connections are read while a pool is over its byte budget. Everything runs on the
+ * test thread.
+ */
 class ResourcePoolTest {
   private static final long MIB = 1 << 20;
   private static final TransportBudget BUDGET = TransportBudget.defaults();
@@ -46,14 +49,14 @@ class ResourcePoolTest {
       assertThat(stream.greeted()).isTrue();
     }
 
-    /** Frames, as long as it is read and has sent less. */
+    /** Sends frames until reads are paused or the total reaches {@code bytes}. */
     void sendUpTo(long bytes) {
       for (; isRead && sent < bytes; sent += 16_384) {
         stream.received(16_384);
       }
     }
 
-    /** So much of what it has sent was a whole message. */
+    /** Completes a message of the given size, which releases its bytes. */
     void endMessage(long bytes) {
       stream.received(-bytes);
       while (!tasks.isEmpty()) {
@@ -83,7 +86,7 @@ class ResourcePoolTest {
   }
 
   private List<Sender> senders(int count) throws AccessControl.Refused {
-    timer.close(); // no sweep: nobody is closed to make room
+    timer.close(); // Disable sweeps, so that no connection is evicted.
     List<Sender> all = new ArrayList<>();
     while (all.size() < count) {
       all.add(new Sender());

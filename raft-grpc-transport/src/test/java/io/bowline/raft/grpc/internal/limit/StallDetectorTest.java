@@ -21,7 +21,7 @@ class StallDetectorTest {
     IntStream.range(1, length).forEach(i -> pool.put(i, new Sample(State.PAUSED, 0)));
   }
 
-  /** Those that so many sweeps close. */
+  /** Runs the given number of sweeps and returns the evicted connections. */
   private List<Integer> sweep(int times) {
     List<Integer> closed = new ArrayList<>();
     for (int i = 0; i < times; i++) {

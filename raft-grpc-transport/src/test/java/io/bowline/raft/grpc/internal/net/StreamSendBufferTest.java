@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A pump survives what is thrown at it, or ends with its stream; it never takes in silence. */
+/**
+ * Tests batching, closing and failure handling. A failed buffer must never keep accepting items.
+ */
 class StreamSendBufferTest {
   private static final class Exit implements StreamSendBuffer.Exit<String> {
     final List<String> sent = new ArrayList<>();
@@ -55,8 +57,8 @@ class StreamSendBufferTest {
       assertThat(bad.failures)
           .singleElement()
           .returns("while it is encoded", Throwable::getMessage);
-      assertThat(box.offer("after")).as("taken after %s", thrown).isFalse();
-      assertThat(box.abandon(() -> {})).as("there is something left to end").isFalse();
+      assertThat(box.offer("after")).as("offer accepted after %s", thrown).isFalse();
+      assertThat(box.abandon(() -> {})).as("buffer is still open").isFalse();
     }
   }
 

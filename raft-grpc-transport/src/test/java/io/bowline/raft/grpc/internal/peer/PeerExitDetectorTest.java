@@ -27,9 +27,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A host is told that a peer is gone when the peer's machine says so, and at no other time. */
+/**
+ * Checks that a peer is reported as exited only when its machine resets or refuses the connection.
+ */
 class PeerExitDetectorTest {
-  /** Carries connections to an address, until it ends them as the kernel does a dead process's. */
+  /** A proxy that can close its connections as the kernel does when a process dies. */
   private static final class Wire implements AutoCloseable {
     final Queue<Socket> accepted = new ConcurrentLinkedQueue<>();
     private final TcpProxy relay;
@@ -39,7 +41,10 @@ class PeerExitDetectorTest {
       from.transport.peers(TestHost.GROUP, Map.of(to.id, List.of(relay.address())));
     }
 
-    /** Ends what it carries; who dials again is let through, so no refusal gives a hint. */
+    /**
+     * Closes the current connections but accepts new ones, so that no hint comes from a refused
+     * reconnect.
+     */
     void cut(boolean byReset) throws IOException {
       for (Socket one : List.copyOf(accepted)) {
         if (!one.isClosed()) {
@@ -49,7 +54,7 @@ class PeerExitDetectorTest {
       }
     }
 
-    /** Ends what it carries, and refuses who dials again. */
+    /** Closes the current connections and refuses new ones. */
     void stop() throws IOException {
       relay.close();
       cut(false);
@@ -164,9 +169,9 @@ class PeerExitDetectorTest {
         TestHost n2 = TestHost.start("n2").serve()) {
       connected(n1.knows(n2), n2);
 
-      n1.transport.reset(TestHost.GROUP, n2.peer(TestHost.GROUP), "by the one who dials");
+      n1.transport.reset(TestHost.GROUP, n2.peer(TestHost.GROUP), "reset by the connecting side");
       soon(() -> n1.connected.size() == 2 && n1.send(n2, new Message.TimeoutNow(n1.id, 1)));
-      n2.transport.reset(TestHost.GROUP, n1.peer(TestHost.GROUP), "by the other");
+      n2.transport.reset(TestHost.GROUP, n1.peer(TestHost.GROUP), "reset by the accepting side");
       soon(() -> n1.connected.size() == 3);
       n1.knows();
 
@@ -202,7 +207,7 @@ class PeerExitDetectorTest {
     }
   }
 
-  /** In the words of gRPC's keep-alive and of the kernel. */
+  /** Uses the real error messages of gRPC's keepalive and of the kernel. */
   @Test
   void silenceIsNoHint() {
     Status failed = Status.UNAVAILABLE.withDescription("io exception");

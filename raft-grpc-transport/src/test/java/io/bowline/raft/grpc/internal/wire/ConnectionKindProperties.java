@@ -9,8 +9,8 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
 /**
- * An answer goes back on the stream of its question. A new answer that {@link
- * ConnectionKind#isReply} does not know would look for a stream of its own and be dropped.
+ * Checks that every reply uses the stream of its request. A new reply type that is missing from
+ * {@link ConnectionKind#isReply} would be routed to the wrong stream and dropped.
  */
 class ConnectionKindProperties {
   @Provide

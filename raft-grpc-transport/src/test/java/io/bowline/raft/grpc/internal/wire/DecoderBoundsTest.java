@@ -30,7 +30,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What comes from outside is refused in the decoder, which names the field. */
+/** Checks that the decoders reject out-of-range input and name the field. */
 class DecoderBoundsTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final Path GOLDEN = Path.of("src/test/resources/golden/wire-2.txt");
@@ -43,7 +43,7 @@ class DecoderBoundsTest {
     return PeerBatchCodec.decode(batch(packet), N1);
   }
 
-  /** Every number of every message that has one, at the bounds. */
+  /** Sets each uint64 field of each golden message to out-of-range values. */
   @Test
   void everyNumberIsBounded() throws IOException {
     int refused = 0;
@@ -74,7 +74,7 @@ class DecoderBoundsTest {
     }
   }
 
-  /** Each copy of it in which one number is over the bound. */
+  /** Returns copies of the message, each with one field out of range. */
   private static List<Message> bend(Message whole) {
     List<Message> bent = new ArrayList<>();
     for (FieldDescriptor field : whole.getDescriptorForType().getFields()) {
@@ -103,7 +103,7 @@ class DecoderBoundsTest {
     return bent;
   }
 
-  /** The packet of a word has no term that anybody reads. */
+  /** Returns false for packets without a term, such as handshakes, whose term field is ignored. */
   private static boolean isLookedAt(Message whole) {
     return !(whole instanceof PeerPacket packet) || packet.getTerm() != 0;
   }
@@ -145,13 +145,13 @@ class DecoderBoundsTest {
     PeerPacket reply = PeerPacket.newBuilder().setAppendReply(runs).build();
 
     assertThatThrownBy(() -> PeerBatchCodec.decode(packets.build().toByteArray(), N1))
-        .hasMessage("packets of one message=4097 is over the limit of 4096");
+        .hasMessage("packets per message=4097 is over the limit of 4096");
     assertThatThrownBy(() -> ClientRequestCodec.decode(requests.build().toByteArray()))
-        .hasMessage("requests of one message=4097 is over the limit of 4096");
+        .hasMessage("requests per message=4097 is over the limit of 4096");
     assertThatThrownBy(() -> decode(reply)).hasMessage("runs=65 is over the limit of 64");
   }
 
-  /** A message of empty runs is two bytes each on the wire and forty in memory. */
+  /** An empty term run takes two bytes on the wire but forty in memory. */
   @Test
   void whatAPacketMayTakeIsKnownBeforeItIsRead() {
     AppendReply.Builder runs = AppendReply.newBuilder();
@@ -160,7 +160,7 @@ class DecoderBoundsTest {
     }
     PeerPacket reply = PeerPacket.newBuilder().setAppendReply(runs).build();
 
-    assertThatThrownBy(() -> decode(reply)).hasMessageContaining("bytes of a packet");
+    assertThatThrownBy(() -> decode(reply)).hasMessageContaining("packet bytes");
   }
 
   @Test
@@ -184,7 +184,7 @@ class DecoderBoundsTest {
     if (PeerBatchCodec.decode(batch(refused), N1).get(0) instanceof Packet.Refused read) {
       assertThat(read.reason()).hasSizeLessThan(600).doesNotContain("\n");
     } else {
-      fail("no refusal");
+      fail("expected a Refused packet");
     }
   }
 

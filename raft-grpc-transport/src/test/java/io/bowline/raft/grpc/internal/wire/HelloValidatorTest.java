@@ -63,7 +63,7 @@ class HelloValidatorTest {
 
     n1.knows(n2);
 
-    String reason = "n1 is of cluster 'test', n2 of cluster 'other'";
+    String reason = "n1 belongs to cluster 'test', but n2 belongs to cluster 'other'";
     await().until(() -> warnings.of("refused a peer", reason).size() == 1);
     await().until(() -> warnings.of("refused by a peer", reason).size() == 1);
     clock.advanceGradually(SEVERAL_ATTEMPTS);
@@ -79,7 +79,7 @@ class HelloValidatorTest {
 
     n1.transport.peers(TestHost.GROUP, Map.of(NodeId.of("n2"), List.of(n3.transport.address())));
 
-    String reason = "where n2 was expected, n3 answers";
+    String reason = "expected n2 but reached n3";
     await().until(() -> warnings.of("refused a peer", reason).size() == 1);
     await().until(() -> warnings.of("refused by a peer", reason).size() == 1);
     assertThat(
@@ -96,7 +96,7 @@ class HelloValidatorTest {
 
     n1.transport.peers(TestHost.GROUP, Map.of(NodeId.of("n2"), List.of(n1.transport.address())));
 
-    await().until(() -> !warnings.of("both sides call themselves n1").isEmpty());
+    await().until(() -> !warnings.of("both sides have node ID n1").isEmpty());
   }
 
   @Test
@@ -107,11 +107,11 @@ class HelloValidatorTest {
     assertThat(
             HelloValidator.refusal(
                 own, ConnectionKind.CONTROL, null, new Packet.NodeHello(3, other, 1)))
-        .contains("n2 speaks protocol 3, n1 speaks 2: bring both to one version");
+        .contains("n2 uses protocol 3, but n1 uses 2: run compatible versions");
     assertThat(
             HelloValidator.refusal(
                 own, ConnectionKind.CONTROL, null, new Packet.NodeHello(2, other, 2)))
-        .contains("connection 2");
+        .contains("connection kind 2");
     assertThat(
             HelloValidator.refusal(
                 own, ConnectionKind.CONTROL, null, new Packet.NodeHello(2, other, 1)))
@@ -122,7 +122,7 @@ class HelloValidatorTest {
   void aStrangerToTheGroupIsRefusedWithAReasonThatBothSidesLogOnce() throws IOException {
     TestHost n1 = startWithManualClock("n1").serve();
     TestHost n2 = start("n2").serve();
-    String reason = "n1 is no member of main";
+    String reason = "n1 is not a member of main";
     n2.judge = directory -> reason;
 
     n1.knows(n2);
@@ -161,7 +161,7 @@ class HelloValidatorTest {
     await().until(() -> warnings.of("refused a peer", reason).size() == 1);
     await().until(() -> warnings.of("refused by a peer", reason).size() == 1);
     assertThat(n1.connected).isEmpty();
-    // The refused one's answers find no way either.
+    // The refused node cannot send replies either.
     assertThat(n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1))).isFalse();
   }
 
@@ -203,8 +203,8 @@ class HelloValidatorTest {
   }
 
   /**
-   * The refusal "not served yet" and the hello of the group that opens in that instant race; the
-   * peer must not part from the group for good, whichever is ready first.
+   * A "not served" refusal races with the answer of a group that opens at the same moment. The
+   * handshake must eventually complete in either order.
    */
   @Test
   @Tag("slow")
@@ -237,7 +237,7 @@ class HelloValidatorTest {
     }
   }
 
-  /** A little later in each round, so that the instants of the race are all met. */
+  /** Opens the group slightly later in each round, to cover different timings of the race. */
   private static void openWhenAsked(TestHost host, int round, CompletableFuture<Void> opened) {
     long until = System.nanoTime() + round * 5_000L;
     while (System.nanoTime() < until) {
@@ -295,7 +295,10 @@ class HelloValidatorTest {
 
     n1.send(n2, new Message.PreVote(n1.id, 3, new EntryId(5, 4)));
 
-    await().until(() -> !warnings.of("not understood", "a later term than its own").isEmpty());
+    await()
+        .until(
+            () ->
+                !warnings.of("invalid message from a peer", "a later term than its own").isEmpty());
     await().until(() -> !warnings.of("peer gone", "a later term than its own").isEmpty());
     assertThat(n2.received).hasSize(1);
     await().until(() -> n1.send(n2, vote(n1)));

@@ -29,8 +29,8 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 
 /**
- * Any value of a record, and of a sealed interface any of all its records: a case that is added
- * later is tried without a word here. Numbers are as large as ours may be.
+ * Generates arbitrary records and sealed interface cases by reflection, so that new cases are
+ * covered automatically. Numbers span their whole valid range.
  */
 final class RecordArbitraries {
   private static final Arbitrary<String> NAMES =
@@ -99,14 +99,16 @@ final class RecordArbitraries {
     } else if (raw.isRecord()) {
       return record(raw);
     }
-    throw new AssertionError("no values of " + raw + " are known here: add them");
+    throw new AssertionError("no generator for " + raw + ": add one to RecordArbitraries");
   }
 
   private static Arbitrary<Long> ordinals() {
     return Arbitraries.longs().between(1, InputBounds.LARGEST);
   }
 
-  /** No frame and no entry before is of a later term than the message. */
+  /**
+   * Generates AppendEntries whose entry terms and previous term do not exceed the message's term.
+   */
   private static Arbitrary<Message.AppendEntries> append() {
     return Combinators.combine(
             NAMES.map(NodeId::of),
@@ -148,11 +150,11 @@ final class RecordArbitraries {
       constructor.setAccessible(true);
       return constructor.newInstance(arguments.toArray());
     } catch (ReflectiveOperationException e) {
-      throw new LinkageError("cannot make a " + type, e);
+      throw new LinkageError("cannot instantiate " + type, e);
     }
   }
 
-  /** Up to 20 entries in one to three arrays. */
+  /** Generates batches of up to 20 entries, some of them joined from several slices. */
   private static Arbitrary<EntryBatch> batch() {
     Arbitrary<EntryBatch> some =
         Combinators.combine(

@@ -45,9 +45,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The bytes of every message, one of each kind, as the first version of this protocol wrote them: a
- * node of the next version must still write and read them. {@code -Dgolden=rewrite} writes the file
- * anew.
+ * Compares one message of each type with the bytes recorded for this protocol version. Later
+ * releases must write and read the same bytes. {@code -Dgolden=rewrite} regenerates the file.
  */
 class WireGoldenTest {
   private static final Path FILE = Path.of("src/test/resources/golden/wire-2.txt");
@@ -180,7 +179,12 @@ class WireGoldenTest {
     } else if (packet instanceof Packet.Said said) {
       named = said.word();
     }
-    return named.getClass().getSimpleName();
+    return sampleName(named.getClass());
+  }
+
+  /** Returns the label of a type in the golden file, which calls a host message "Word". */
+  private static String sampleName(Class<?> type) {
+    return type == Packet.Word.class ? "Word" : type.getSimpleName();
   }
 
   private static byte[] golden(String name) throws IOException {
@@ -233,7 +237,7 @@ class WireGoldenTest {
         .containsAll(names(GroupWord.class))
         .containsAll(
             names(Packet.class).stream()
-                .filter(name -> !name.equals("Raft") && !name.equals("Said"))
+                .filter(name -> !name.equals("Raft") && !name.equals(sampleName(Packet.Said.class)))
                 .toList());
     assertThat(requests().stream().map(r -> r.getClass().getSimpleName()))
         .containsAll(names(ClientRequest.class));
@@ -253,7 +257,7 @@ class WireGoldenTest {
 
   private static Set<String> names(Class<?> sealed) {
     return Arrays.stream(sealed.getPermittedSubclasses())
-        .map(Class::getSimpleName)
+        .map(WireGoldenTest::sampleName)
         .collect(Collectors.toSet());
   }
 

@@ -22,7 +22,10 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** What was written is what is read, in our hand-written form and in generated code's alike. */
+/**
+ * Checks that messages survive a round trip through the manual codecs and through generated
+ * protobuf code.
+ */
 class WireRoundTripProperties {
   @Provide
   Arbitrary<List<Packet>> packets() {
@@ -48,7 +51,7 @@ class WireRoundTripProperties {
   void packetsComeBackAsTheyWere(@ForAll("packets") List<Packet> packets) throws IOException {
     byte[] bytes = drained(PeerBatchCodec.encode(packets));
 
-    // Who speaks is said by the connection, not by each message.
+    // The sender comes from the connection and is not encoded in each message.
     for (int i = 0; i < packets.size(); i++) {
       NodeId from =
           packets.get(i) instanceof Packet.Raft raft ? raft.message().from() : NodeId.of("any");
