@@ -3,16 +3,16 @@ package io.bowline.raft.testkit.cluster;
 import io.bowline.raft.testkit.simulation.Prng;
 
 /**
- * The load that one client makes.
+ * The workload of one simulated client.
  *
- * @param thinkNanos between one question and the next, in the mean
- * @param pipeline how many may be without an answer
- * @param inCallbacks how likely an outcome is followed by the next question, on its own thread
- * @param queries how likely a question changes nothing
- * @param timeoutNanos of a call
- * @param attemptNanos before another node is asked
- * @param maxInFlight calls without an outcome that the client itself allows
- * @param maxInFlightBytes of them
+ * @param thinkNanos mean pause between calls
+ * @param pipeline maximum number of outstanding calls that the workload makes
+ * @param inCallbacks probability that a completion callback makes another call
+ * @param queries probability that a call is a query
+ * @param timeoutNanos timeout of a call, including retries
+ * @param attemptNanos time before the client tries another node
+ * @param maxInFlight the client library's limit on outstanding calls
+ * @param maxInFlightBytes the client library's limit on the size of outstanding calls
  */
 public record ClientSettings(
     long thinkNanos,
@@ -25,13 +25,13 @@ public record ClientSettings(
     long maxInFlightBytes) {
   private static final long MILLI = 1_000_000;
 
-  /** No call takes longer, of whatever client or embedder. */
+  /** Upper bound on the timeout of any call in a simulation. */
   public static final long LONGEST_CALL_NANOS = 10_000 * MILLI;
 
   private static final int MANY = 2_048;
   private static final long MANY_BYTES = 64 << 20;
 
-  /** Asks again and again, whatever it was answered: a load that does not fall. */
+  /** Draws a steady workload that stays within the client's limits. */
   static ClientSettings steady(Prng random) {
     return new ClientSettings(
         random.logUniform(20 * MILLI, 200 * MILLI),

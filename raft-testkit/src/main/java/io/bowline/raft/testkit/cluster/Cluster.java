@@ -25,9 +25,17 @@ import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** The machines of a run: some nodes of one group, and clients behind them. */
+/**
+ * The simulated machines of one run, with their network and correctness checks.
+ *
+ * <p>Each machine is identified by an index called its slot: nodes come first, then clients. The
+ * nodes serve one main group and, in some runs, a second "neighbour" group. Faults are injected
+ * through the methods of this class.
+ *
+ * <p>Used only on the simulation thread.
+ */
 public final class Cluster {
-  /** Is told of each client's command that a node applies before anybody else has. */
+  /** Notified when a node is the first to apply a client's command. */
   public interface Listener {
     void applied(int node, int client);
   }
@@ -44,7 +52,7 @@ public final class Cluster {
   private final ServiceRunContext<?, ?> service;
   private final @Nullable ServiceRunContext<?, ?> neighbour;
 
-  /** Of each group. */
+  /** One call history per group. */
   private final List<CheckedCallHistory<?, ?>> histories = new ArrayList<>();
 
   private final List<SimulatedClient<?, ?>> clients = new ArrayList<>();
@@ -118,12 +126,12 @@ public final class Cluster {
     return network;
   }
 
-  /** The application in this run. */
+  /** Returns the application that runs on the main group. */
   public ServiceRunContext<?, ?> service() {
     return service;
   }
 
-  /** What the second group of each host runs; {@code null} if there is none. */
+  /** Returns the application of the second group, or null if the run has only one group. */
   public @Nullable ServiceRunContext<?, ?> neighbour() {
     return neighbour;
   }
@@ -132,7 +140,7 @@ public final class Cluster {
     return service.ghost();
   }
 
-  /** What clients asked and were answered. */
+  /** Returns the history of calls to the main group and their outcomes. */
   public CheckedCallHistory<?, ?> history() {
     return service.history();
   }
@@ -145,22 +153,22 @@ public final class Cluster {
     return wire;
   }
 
-  /** The ghost of the group, outside all nodes. */
+  /** Returns the protocol checks, which keep a model of the group independently of the nodes. */
   public ProtocolChecks protocol() {
     return protocol;
   }
 
-  /** Who changes its membership. */
+  /** Returns the simulated operators that change the membership. */
   public MembershipOperators operators() {
     return operators;
   }
 
-  /** How many machines are for nodes, members or not. */
+  /** Returns the number of node machines, including those that are not members. */
   public int size() {
     return nodes.size();
   }
 
-  /** How many machines: nodes and clients. */
+  /** Returns the number of machines, counting nodes and clients. */
   public int machines() {
     return machines;
   }
@@ -173,7 +181,7 @@ public final class Cluster {
     return nodes;
   }
 
-  /** The id of the node in that slot. */
+  /** Returns the ID of the node in {@code slot}. */
   public NodeId id(int slot) {
     return Names.id(slot);
   }
@@ -184,12 +192,15 @@ public final class Cluster {
 
   public int slot(NodeId id) {
     if (!has(id)) {
-      throw new IllegalArgumentException("no node " + id);
+      throw new IllegalArgumentException("unknown node " + id);
     }
     return Names.slot(id);
   }
 
-  /** Who led last, as the wire shows; negative if nobody has. */
+  /**
+   * Returns the slot of the latest leader seen on the network, or a negative value if there was
+   * none.
+   */
   public int leaderSlot() {
     return wire.newestLeader();
   }
@@ -209,7 +220,8 @@ public final class Cluster {
     simulation.world(simulation.now() + CENSUS_NANOS, -1, "census", this::census);
   }
 
-  // What faults do; nothing any more when everything is healed, whatever a storm still has to do.
+  // Fault injection. Faults are ignored during a fault-free phase and after the cluster has
+  // healed.
 
   public void crash(int slot) {
     if (isQuiet()) {
@@ -222,7 +234,10 @@ public final class Cluster {
     powerCut(slot, survival, 0);
   }
 
-  /** The same, with neighbours of what was being written spoilt with that probability. */
+  /**
+   * Cuts the power and corrupts each sector that shares a block with an unsynced write with
+   * probability {@code spoilt}.
+   */
   public void powerCut(int slot, double survival, double spoilt) {
     if (isQuiet()) {
       return;
@@ -250,7 +265,7 @@ public final class Cluster {
 
   public void disarm(int slot) {
     nodes.get(slot).armed().disarm();
-    if (!healed) { // what was left broken then stays so
+    if (!healed) { // Nodes that healing left broken must stay down.
       restart(slot);
     }
   }
@@ -261,7 +276,7 @@ public final class Cluster {
     }
   }
 
-  /** The clock stands and the processes run; what they wait for by it waits longer. */
+  /** Stops a machine's clock while its process keeps running, which delays its timers. */
   public void standClock(int slot, long nanos) {
     if (!isQuiet()) {
       simulation.marks().hit(NodeCoverage.LEADER_CLOCK_STOOD);
@@ -270,31 +285,34 @@ public final class Cluster {
     }
   }
 
-  /** It is outside the bound of clocks: leases and ages by it are not judged for a while. */
+  /**
+   * Stops a machine's clock. This breaks the bound on clock drift, so lease and staleness checks
+   * are suspended for that machine.
+   */
   public void suspendClock(int slot, long nanos) {
     nodes.get(slot).clock().suspend(nanos, simulation.now());
     histories.forEach(calls -> calls.still().clockStandsUntil(slot, simulation.now() + nanos));
     protocol.promises().clockStands(slot, simulation.now() + nanos);
   }
 
-  /** That machine stands still for so long, or whoever waits there is told so much later. */
+  /** Tells the call checks that outcomes on this machine may be delayed by {@code nanos}. */
   void frozen(int slot, long nanos) {
     histories.forEach(calls -> calls.still().frozen(slot, nanos));
   }
 
-  /** The process is gone: nobody there waits for calls any more. */
+  /** Marks a machine's outstanding calls as abandoned because its process has ended. */
   void abandoned(int slot) {
     histories.forEach(calls -> calls.abandoned(slot));
   }
 
-  /** Foreign code on that machine does something else than it should. */
+  /** Injects a fault into the user code on a machine. */
   public void foreign(int slot, Consumer<ForeignCode> does) {
     if (!isQuiet()) {
       does.accept(nodes.get(slot).foreign());
     }
   }
 
-  /** It does again what it should, and a node that has ended because of it is started. */
+  /** Clears the user-code faults on a machine and restarts its node if it is down. */
   public void behaves(int slot) {
     nodes.get(slot).foreign().behaves();
     restart(slot);
@@ -306,12 +324,12 @@ public final class Cluster {
     }
   }
 
-  /** Whom to tell, or nobody any more. */
+  /** Sets the listener for first-applied commands; null removes it. */
   public void onApplied(@Nullable Listener told) {
     listener = told;
   }
 
-  /** A node has applied that call's command first, and has answered nobody yet. */
+  /** Called when a node is the first to apply a command, before it replies to the caller. */
   void applied(int node, int asker) {
     int client = asker - nodes.size();
     if (listener != null && !isQuiet() && client >= 0) {
@@ -320,23 +338,23 @@ public final class Cluster {
   }
 
   /**
-   * Whether no directory is complete yet, so that this one may be lost: nobody has acknowledged
-   * anything.
+   * Returns whether this node can safely lose its disk because no replica has completed bootstrap,
+   * so nothing has been acknowledged.
    */
   public boolean isBeingFounded(int slot) {
     return !isQuiet()
-        && neighbour == null // how far its founding is, is not known here
+        && neighbour == null // The second group's bootstrap is not tracked.
         && nodes.get(slot).lives() > 0
         && protocol.foundings().mayLose(slot);
   }
 
-  /** Whether a quorum stands without this disk too, and it is whole. */
+  /** Returns whether this disk is intact and a quorum would survive its corruption. */
   public boolean maySpoil(int slot) {
-    // what the neighbours hold is in no budget
+    // The corruption budget does not cover the second group's data.
     return !isQuiet() && neighbour == null && protocol.budget().maySpoil(slot);
   }
 
-  /** Adds what was counted elsewhere. */
+  /** Records the coverage points derived from the call, network and disk counters. */
   public void countMarks() {
     Marks marks = simulation.marks();
     history().countMarks(marks);
@@ -346,17 +364,17 @@ public final class Cluster {
     }
   }
 
-  /** Who died when, and whether all of them did at once. */
+  /** Returns the recorder of crash-related coverage points. */
   public CrashCoverageRecorder deaths() {
     return deaths;
   }
 
-  /** Whether faults are over, and nothing strikes any more. */
+  /** Returns whether fault injection has ended for the rest of the run. */
   public boolean isHealed() {
     return healed;
   }
 
-  /** When nothing is wrong for a while. */
+  /** Returns the controller of fault-free phases. */
   public FaultFreePhases calm() {
     return calm;
   }
@@ -375,16 +393,16 @@ public final class Cluster {
     }
   }
 
-  /** Everything is whole again and every node is up. */
+  /** Ends all faults permanently and starts the nodes that are down. */
   public void heal() {
     simulation.marks().hit(NodeCoverage.HEALED_FULLY);
     heal(slot -> true, new Prng(0));
   }
 
   /**
-   * Part of it is whole again, and the other nodes stay down or cut off for good.
+   * Ends fault injection and heals some nodes. Each other node gets a random permanent fault.
    *
-   * @param isCore whether the node in a slot is made whole
+   * @param isCore selects the slots to heal
    */
   public void heal(IntPredicate isCore, Prng random) {
     healed = true;

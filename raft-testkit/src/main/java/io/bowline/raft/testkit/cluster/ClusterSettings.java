@@ -11,16 +11,16 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The parts of a cluster.
+ * The configuration of a simulated cluster.
  *
- * @param network between its machines
- * @param nodes one for each node
- * @param clients one for each client
- * @param group what is the same for all replicas
- * @param onlyCommands nobody asks a query: reads arm the timers that proposals need, and confirm
- *     what they wait for
- * @param neighbour each host serves a second group, with a load of its own
- * @param spares so many of the last nodes found nothing: their machines wait for an operator
+ * @param network network behaviour in the absence of faults
+ * @param nodes the settings of each node
+ * @param clients the settings of each client
+ * @param group the settings shared by all replicas
+ * @param onlyCommands whether to omit queries, whose timers and messages can mask a stalled
+ *     proposal
+ * @param neighbour whether each host serves a second group with its own workload
+ * @param spares how many of the last nodes skip bootstrap and wait for an operator to add them
  */
 public record ClusterSettings(
     NetworkSettings network,
@@ -30,13 +30,13 @@ public record ClusterSettings(
     boolean onlyCommands,
     boolean neighbour,
     int spares) {
-  /** Most voters that a run can begin with. */
+  /** Maximum number of initial voters. */
   public static final int MAX_NODES = 7;
 
-  /** Most clients that a run can have. */
+  /** Maximum number of clients. */
   public static final int MAX_CLIENTS = 16;
 
-  /** Of a group that all nodes found. */
+  /** Creates settings without spare machines. */
   public ClusterSettings(
       NetworkSettings network,
       List<NodeSettings> nodes,
@@ -47,12 +47,12 @@ public record ClusterSettings(
     this(network, nodes, clients, group, onlyCommands, neighbour, 0);
   }
 
-  /** How many of the first nodes found the group. */
+  /** Returns the number of initial members, which occupy the first slots. */
   public int founders() {
     return nodes.size() - spares;
   }
 
-  /** The list that each founder is given. */
+  /** Returns the membership with which the initial members bootstrap. */
   Membership initial() {
     return new Membership(
         IntStream.range(0, founders())
@@ -61,7 +61,7 @@ public record ClusterSettings(
         group);
   }
 
-  /** The same with these machines behind the others. */
+  /** Returns a copy with the given spare machines appended. */
   public ClusterSettings withSpares(List<NodeSettings> more) {
     List<NodeSettings> all = new ArrayList<>(nodes);
     all.addAll(more);
@@ -69,7 +69,7 @@ public record ClusterSettings(
         network, all, clients, group, onlyCommands, neighbour, spares + more.size());
   }
 
-  /** The same with one to three spare machines, in one seed of three. */
+  /** Returns a copy that has, with probability 1/3, one to three additional spare machines. */
   public ClusterSettings withDrawnSpares(Prng random, int commandBytes) {
     List<NodeSettings> more = new ArrayList<>();
     for (int left = random.nextInt(3) == 0 ? 1 + random.nextInt(3) : 0; left > 0; left--) {
@@ -78,7 +78,7 @@ public record ClusterSettings(
     return withSpares(more);
   }
 
-  /** Without faults of its own, for tests that strike themselves. */
+  /** Returns fixed, benign settings for tests that inject their own faults. */
   public static ClusterSettings calm(int nodes, int clients) {
     List<NodeSettings> all = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
@@ -93,11 +93,11 @@ public record ClusterSettings(
   }
 
   /**
-   * By the seed; in half of the seeds each node is configured differently, for nothing node-local
-   * may decide what apply does.
+   * Draws random settings. In half of the seeds the nodes are configured differently, to check that
+   * local settings never affect the result of applying an entry.
    *
-   * @param clients how many; 0 lets the seed draw
-   * @param commandBytes no command of the application is larger
+   * @param clients the number of clients, or 0 for a random number
+   * @param commandBytes the size of the application's largest command
    */
   public static ClusterSettings draw(Prng random, int nodes, int clients, int commandBytes) {
     boolean alike = random.nextBoolean();
@@ -126,12 +126,14 @@ public record ClusterSettings(
         neighbour);
   }
 
-  /** With a bound of leases below or above the election timeouts. */
+  /**
+   * Enables leases with a random bound, which may be shorter or longer than the election timeouts.
+   */
   static GroupSettings withLeases(GroupSettings group, Prng random) {
     return withLeases(group, random.logUniform(200_000_000L, 2_000_000_000L));
   }
 
-  /** With that bound of leases. */
+  /** Returns a copy of {@code group} with the given lease bound. */
   public static GroupSettings withLeases(GroupSettings group, long boundNanos) {
     return new GroupSettings(
         group.sessionLifetimeNanos(),
@@ -143,7 +145,7 @@ public record ClusterSettings(
         group.applicationLevel());
   }
 
-  /** So few, so short-lived and with so little room that clients lose theirs. */
+  /** Draws session limits low enough that clients lose their sessions. */
   static GroupSettings tightSessions(Prng random) {
     GroupSettings usual = GroupSettings.defaults();
     return new GroupSettings(

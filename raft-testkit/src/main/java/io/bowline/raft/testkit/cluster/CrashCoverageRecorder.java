@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.testkit.simulation.Marks;
 
-/** The rare events around the deaths of processes: several at once, or all but one. */
+/** Records coverage points for overlapping crashes, such as the loss of a quorum. */
 public final class CrashCoverageRecorder {
   private final Cluster cluster;
   private long inCall;
@@ -11,7 +11,7 @@ public final class CrashCoverageRecorder {
     this.cluster = cluster;
   }
 
-  /** A node's process has ended: how many are left? */
+  /** Records the end of a node's process and whether a quorum is still running. */
   void died(int slot) {
     Marks marks = cluster.simulation().marks();
     if (cluster.leaderSlot() == slot) {
@@ -32,12 +32,12 @@ public final class CrashCoverageRecorder {
     inCall++;
   }
 
-  /** How many processes died in the middle of a call to their disk. */
+  /** Returns how many processes crashed during a disk operation. */
   public long inCall() {
     return inCall;
   }
 
-  /** A client's has. */
+  /** Records the crash of a client process. */
   public void clientDied() {
     Marks marks = cluster.simulation().marks();
     marks.clientDiedAt = cluster.simulation().now();

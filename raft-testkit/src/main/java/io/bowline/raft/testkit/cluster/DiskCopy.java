@@ -11,18 +11,18 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk that may be put into a machine, and what the checks know of it.
+ * A disk image that can be installed in a machine, with the contents that the checks expect.
  *
- * @param log that a start reads from it
- * @param vote likewise
+ * @param log the log that recovery should find
+ * @param vote the term and vote that recovery should find
  */
 public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
-  /** What stands on that machine's disk now. */
+  /** Copies the durable contents of a machine's disk. */
   public static DiskCopy of(Cluster cluster, int slot) {
     return of(cluster, slot, cluster.node(slot).disk().onDisk(new Prng(0)));
   }
 
-  /** What a process on that machine sees now. */
+  /** Copies a machine's disk including unsynced data. */
   public static DiskCopy asSeen(Cluster cluster, int slot) {
     return of(cluster, slot, cluster.node(slot).disk().asSeen(new Prng(0)));
   }
@@ -32,14 +32,14 @@ public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
     return new DiskCopy(copy, durable.log().copy(), durable.ballot());
   }
 
-  /** One that must not be read as its owner's own. */
+  /** Copies a disk for installation in a different machine, which must reject it. */
   public static DiskCopy ofAnother(Cluster cluster, int slot) {
     return new DiskCopy(of(cluster, slot).disk(), new LogTermModel(), Ballot.NONE);
   }
 
   /**
-   * That machine's directory under a new incarnation, with its log (identity 16); null if its
-   * process is in a write, or the directory is none that can be renewed.
+   * Copies a machine's data directory and gives the copy a new incarnation, keeping its log
+   * (identity 16). Returns null if the node is down, a write is in progress or renewal is refused.
    */
   static @Nullable DiskCopy renewed(Cluster cluster, int slot, Prng random) {
     DurableStateModel durable = cluster.protocol().node(slot).durable();
@@ -55,13 +55,15 @@ public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
     return new DiskCopy(copy.disk(), copy.log(), new Ballot(copy.log().lastTerm(), null));
   }
 
-  /** Nothing. */
+  /** Returns an empty disk. */
   public static DiskCopy empty() {
     SimulatedDisk empty = new SimulatedDisk(new Prng(0), SimulatedDisk.FORCE_AT_ONCE);
     return new DiskCopy(empty, new LogTermModel(), Ballot.NONE);
   }
 
-  /** It takes the place of that machine's disk: nobody may count on what that one held. */
+  /**
+   * Replaces a machine's disk with this image and tells the checks that its previous data is lost.
+   */
   public void into(Cluster cluster, int slot) {
     put(cluster, slot);
     cluster.protocol().replaced(slot);
@@ -69,7 +71,9 @@ public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
     cluster.node(slot).script().hasAnotherDisk();
   }
 
-  /** The same before anybody was promised anything: nothing is lost. */
+  /**
+   * Replaces a machine's disk before bootstrap completes, when no acknowledged data can be lost.
+   */
   public void intoBeforeFounding(Cluster cluster, int slot) {
     put(cluster, slot);
     cluster.wire().forget(slot);

@@ -5,7 +5,7 @@ import io.bowline.raft.testkit.disk.SnapshotStep;
 import io.bowline.raft.testkit.simulation.Marks;
 import org.jspecify.annotations.Nullable;
 
-/** A death that strikes a process around one of its changes to the disk, in its recovery too. */
+/** Crashes a process at a chosen disk modification, which may occur during recovery. */
 public final class DiskOperationCrash {
   private final Cluster cluster;
   private final SimulatedNode machine;
@@ -23,11 +23,11 @@ public final class DiskOperationCrash {
   }
 
   /**
-   * Kills this process, or the next one in its recovery.
+   * Schedules a crash of the running process, or of the next one if the node is down.
    *
-   * @param changesLeft how many it may still do
-   * @param survives each unsynced sector, with that probability, if the power goes too; otherwise
-   *     {@link Double#NaN}
+   * @param changesLeft the disk modification at which to crash, counting from 1
+   * @param survives for a power cut, the probability that each unsynced sector survives; {@link
+   *     Double#NaN} for a process crash
    */
   public void arm(int changesLeft, double survives) {
     changes = changesLeft;
@@ -35,7 +35,10 @@ public final class DiskOperationCrash {
     strike();
   }
 
-  /** Does something right before this process, or a later one, is so far with a snapshot. */
+  /**
+   * Runs {@code then} just before the given disk modification of a snapshot step, in this process
+   * or a later one.
+   */
   public void at(SnapshotStep awaited, int changesLeft, Runnable then) {
     step = awaited;
     changesOfStep = changesLeft;
@@ -43,7 +46,7 @@ public final class DiskOperationCrash {
     strike();
   }
 
-  /** Whether this node is to be sent a snapshot, and that has not begun. */
+  /** Returns whether the pending action needs the node to receive a snapshot from a leader. */
   public boolean awaitsTransfer() {
     return step != null && step.isOfTransfer();
   }
@@ -55,7 +58,7 @@ public final class DiskOperationCrash {
     }
   }
 
-  /** A process starts. */
+  /** Attaches any pending trigger to a newly started process. */
   void started(NodeProcess fresh) {
     process = fresh;
     strike();
@@ -90,7 +93,7 @@ public final class DiskOperationCrash {
     }
   }
 
-  /** Lets it live. */
+  /** Cancels the pending crash and snapshot action. */
   void disarm() {
     changes = 0;
     step = null;

@@ -10,18 +10,18 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * An operator who asks in calm to add a directory that runs under a member's id. The leader must
- * not say that it is done: the member is another directory, and this one counts for nothing
+ * Tries, during a fault-free phase, to add a replica that has a member's node ID but another
+ * incarnation. The leader must not report success, because this replica is not that member
  * (identity 13).
  */
 final class DuplicateMemberIdChecks implements FaultFreeListener {
-  /** The leader has dialled each node anew by then, and has heard what it is. */
+  /** Time for the leader to reconnect and complete a handshake with every node. */
   private static final long MET_NANOS = 1_200_000_000L;
 
   private final Cluster cluster;
   private final Simulation simulation;
 
-  /** Counts beginnings and ends: what was planned in one calm is void in the next one. */
+  /** Incremented when a phase begins or ends, to invalidate actions scheduled earlier. */
   private int phase;
 
   DuplicateMemberIdChecks(Cluster cluster) {
@@ -65,9 +65,9 @@ final class DuplicateMemberIdChecks implements FaultFreeListener {
     if (mine == phase && outcome instanceof MembershipOutcome.Done done) {
       throw simulation.failure(
           "STRANGER_REFUSED",
-          "another directory of "
+          "a different incarnation of "
               + cluster.id(slot)
-              + " is called a member of "
+              + " was reported as a member of "
               + done.membership());
     }
     simulation

@@ -20,8 +20,8 @@ import io.bowline.raft.testkit.simulation.Thrown;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The program that runs a node and calls it directly, without a session and without a retry: so
- * that each outcome of a proposal is seen as the node gives it.
+ * A workload that calls its local node directly. It uses no sessions or retries, so the checks see
+ * each outcome exactly as the node reports it.
  */
 final class EmbeddedCaller<C, R> {
   private final Simulation simulation;
@@ -56,14 +56,14 @@ final class EmbeddedCaller<C, R> {
     this.watching = random.split("watches");
   }
 
-  /** Asks now and then; never if the mean is 0. */
+  /** Starts making calls at random intervals. A mean of 0 disables the workload. */
   void begin(long meanNanos) {
     if (meanNanos > 0) {
       askLater(meanNanos);
     }
   }
 
-  /** Asks no more: its node is closed. */
+  /** Stops making calls because the node is closing. */
   void end() {
     ended = true;
   }
@@ -80,7 +80,7 @@ final class EmbeddedCaller<C, R> {
         });
   }
 
-  /** When its process runs, and while it asks at all. */
+  /** Schedules an action in this process, to be skipped if the workload has ended by then. */
   private void after(long nanos, Runnable acts) {
     simulation.at(
         simulation.now() + nanos,
@@ -94,7 +94,9 @@ final class EmbeddedCaller<C, R> {
         });
   }
 
-  /** Now: for some commands that are larger by so many bytes each, and then for a snapshot. */
+  /**
+   * Proposes {@code count} commands, each padded by {@code more} bytes, then requests a snapshot.
+   */
   void moveOn(int count, int more) {
     after(
         0,
@@ -105,12 +107,12 @@ final class EmbeddedCaller<C, R> {
                     commands.pad(more);
                     ask(false);
                   }
-                  commands.pad(0); // of one that was refused before it was encoded
+                  commands.pad(0); // Clear padding left by a command refused before encoding.
                   CompletableFuture<SnapshotOutcome> unused = node.snapshot();
                 }));
   }
 
-  /** For the newest command, or for an entry that is still to come. */
+  /** Watches the replication of the latest command or of an upcoming entry. */
   private void watch() {
     if (life.isDead() || !node.isLeader()) {
       return;
@@ -129,7 +131,7 @@ final class EmbeddedCaller<C, R> {
                 });
   }
 
-  /** In a moment: when a lease is in doubt. */
+  /** Schedules an immediate lease read, to probe a lease that may no longer be valid. */
   void readByLease() {
     after(1, () -> simulation.run(() -> ask(history.invoked(slot, ReadMode.lease(), random))));
   }
@@ -147,7 +149,7 @@ final class EmbeddedCaller<C, R> {
       if (!Thrown.isForeign(thrown)) {
         throw thrown;
       }
-      history.neverAsked(call); // memory that runs out in a codec comes to the caller
+      history.neverAsked(call); // An OutOfMemoryError in a codec propagates to the caller.
       return;
     }
     history.sent(call);
@@ -161,7 +163,7 @@ final class EmbeddedCaller<C, R> {
                 if (call.isQuery() && outcome instanceof Outcome.Committed) {
                   service.read(slot, askedAt, call.mode());
                 }
-                if (!asks) { // refused at once it is called by who asks, on his own thread
+                if (!asks) { // An immediate refusal runs on the caller's thread, not the node's.
                   foreign.called(Seam.CALLBACK);
                 }
               }

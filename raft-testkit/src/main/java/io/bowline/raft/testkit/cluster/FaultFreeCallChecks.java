@@ -20,20 +20,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a group to serving: each call that is asked in calm is answered, and soon, whoever else is
- * served; and so is the median of each kind and caller.
+ * Checks availability and latency during fault-free phases. Every call must succeed within a bound
+ * unless there is a valid reason to refuse it. The median latency for each kind of call and caller
+ * has a tighter bound.
  */
 final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListener {
-  /** A node may hold so many times the bytes of the calls that have not ended. */
+  /** A node may account for up to this multiple of the bytes of outstanding calls. */
   private static final int HELD = 4;
 
-  /** So many of a kind and caller have a median. */
+  /** Minimum number of calls of one kind and caller for the median to be checked. */
   private static final int LEAST_FOR_MEDIAN = 7;
 
-  /** The longest back-offs of a client that was in trouble before. */
+  /** Allowance for the backoff of a client that was affected by earlier faults. */
   private static final long CLIENT_NANOS = 400_000_000L;
 
-  /** A client that is told that a bound is reached rests for so long at most. */
+  /** Maximum backoff of a client after an overload refusal. */
   private static final long REST_NANOS = 200_000_000L;
 
   private final Cluster cluster;
@@ -46,7 +47,7 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
   private final Set<Asked> open = new LinkedHashSet<>();
   private final Map<String, List<Asked>> answered = new TreeMap<>();
 
-  /** When each machine has asked what it was answered last. */
+  /** For each machine, the latest start time of a successful call. */
   private final long[] answeredTo;
 
   private final long[] overloadedAt;
@@ -63,7 +64,7 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
     this.overloadedAt = new long[cluster.machines()];
   }
 
-  /** A call that was asked in calm. */
+  /** A call made during a fault-free phase. */
   final class Asked implements FaultFreeCallListener.Asked {
     private Kind kind;
     private Caller caller;
@@ -100,7 +101,7 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
       heldBytes = underWay.heldBytes();
     }
 
-    /** One that outlasts the calm is not judged. */
+    /** Checks the outcome, unless the fault-free phase ended first. */
     @Override
     public void ended(Outcome<?> outcome) {
       if (!open.remove(this)) {
@@ -108,7 +109,7 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
       }
       took = simulation.now() - at;
       if (outcome instanceof Outcome.Committed) {
-        requireSoon(this, "was answered");
+        requireSoon(this, "completed");
         if (!hadToRest()) {
           answered.computeIfAbsent(kind + " by " + caller, any -> new ArrayList<>()).add(this);
         }
@@ -126,7 +127,9 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
       open.remove(this);
     }
 
-    /** A client that is told that a bound is reached waits before it asks anything again. */
+    /**
+     * Returns whether the client may have delayed this call to back off after an overload refusal.
+     */
     private boolean hadToRest() {
       return overloadedAt[slot] > Math.max(0, at - REST_NANOS);
     }
@@ -137,7 +140,7 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
 
     @Override
     public String toString() {
-      return kind + " by " + caller + " at machine " + slot + ", asked at " + at / 1e9 + " s,";
+      return kind + " by " + caller + " on machine " + slot + ", started at " + at / 1e9 + " s,";
     }
   }
 
@@ -145,21 +148,24 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
     return settings.clients().get(slot - cluster.size());
   }
 
-  /** A client that stood still finds everybody silent when it goes on. */
+  /**
+   * Returns when faults stopped affecting a client. Its own pause counts, because on resuming it
+   * considers every node unresponsive.
+   */
   private long inTroubleUntil(int slot) {
     Life life = cluster.clients().get(slot - cluster.size()).life();
     return Math.max(cluster.calm().settledSince(), life == null ? 0 : life.pausedUntil());
   }
 
   /**
-   * By then a client is served that was in trouble before the nodes had settled: it may have to
-   * give a silent node up, and believes no hint to that node for as long again.
+   * Returns when a client must have recovered from earlier faults. It may need one attempt timeout
+   * to abandon an unresponsive node, and ignores redirects to that node for another.
    */
   private long settledBy(int slot) {
     return inTroubleUntil(slot) + CLIENT_NANOS + 2 * client(slot).attemptNanos();
   }
 
-  /** So many sessions were asked for by nodes. */
+  /** Upper bound on the number of sessions opened directly on nodes. */
   private long openings;
 
   @Override
@@ -173,7 +179,7 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
     return asked;
   }
 
-  /** Of a call that would be asked now. */
+  /** Returns the latency bound, in nanoseconds, for a call that starts now. */
   long worstNow() {
     return bound.worst(underWay.bytes());
   }
@@ -188,7 +194,7 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
     }
   }
 
-  /** That client is told that a bound is reached: is it, by the world's own count? */
+  /** Checks an overload refusal against the simulator's own count of outstanding calls. */
   void overloaded(int client, Refusal.Overloaded over) {
     if (client >= cluster.size() + settings.clients().size()) {
       return;
@@ -202,11 +208,20 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
     if (!isReached(over, client, calls, underWay.heldBytes())) {
       throw simulation.failure(
           "CALM_SERVES",
-          "client " + client + " is told " + over + ", " + calls + " calls are under way");
+          "client "
+              + client
+              + " was refused with "
+              + over
+              + " with only "
+              + calls
+              + " calls in flight");
     }
   }
 
-  /** It asks again before an answer can have come, and so makes itself wait. */
+  /**
+   * Returns whether the attempt timeout is so short that the client's own retries may delay the
+   * call.
+   */
   private boolean isImpatient(Asked asked) {
     return asked.caller == Caller.CLIENT
         && client(asked.slot).attemptNanos() < bound.worst(asked.queuedBytes);
@@ -219,12 +234,17 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
       throw simulation.failure(
           "CALM_IN_TIME",
           asked
-              + (" " + what + " after " + asked.took / 1e6 + " ms of " + asked.worst() / 1e6)
+              + (" "
+                  + what
+                  + " after "
+                  + asked.took / 1e6
+                  + " ms; the limit is "
+                  + asked.worst() / 1e6)
               + (" ms (" + bound + ", " + asked.queuedBytes + " bytes queued)"));
     }
   }
 
-  // What a group may refuse when nothing is wrong.
+  // Failures that are allowed even without faults.
 
   private boolean isExcused(Asked asked, Outcome<?> outcome) {
     if ((hasNoSession(asked) && asked.kind != Kind.READ)
@@ -232,14 +252,14 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
       return true;
     }
     if (asked.caller == Caller.CLIENT && ranOutOfTime(outcome)) {
-      // a bound was reached each time: others were faster
+      // Other callers may have filled a limit before each attempt.
       return asked.hadToRest()
           || isImpatient(asked)
           || (asked.settles && simulation.now() <= settledBy(asked.slot));
     }
     boolean node = asked.caller != Caller.CLIENT;
     if (node && !cluster.calm().takesPart(asked.slot)) {
-      return true; // it may have halted, or lead no more
+      return true; // The node may have halted or lost leadership.
     }
     if (!(outcome instanceof Outcome.NotCommitted<?> not)) {
       return false;
@@ -266,8 +286,9 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
   }
 
   /**
-   * A session makes way where few are kept. A repeat that was refused for a bound is uncertain, for
-   * its first attempt was applied; whether the bound is reached is seen at the other calls.
+   * Allows two failures in a session: eviction when the session limit is low, and an unknown
+   * outcome for a retry refused as overloaded (its first attempt was applied). Other calls verify
+   * that the overload is real.
    */
   private boolean isExcusedInSession(Outcome<?> outcome) {
     if (outcome instanceof Outcome.Unknown<?> unknown) {
@@ -279,8 +300,8 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
   }
 
   /**
-   * What is in no history: sessions being opened, commands asked again, and the call in whose
-   * callback one is asked.
+   * Bounds the calls that the history omits: session openings, retries, and the call whose callback
+   * is running.
    */
   private int uncounted() {
     int uncounted = settings.clients().size() + 1;
@@ -290,31 +311,33 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
     return uncounted;
   }
 
-  /** The world counts for itself what was under way. */
+  /** Returns whether the simulator's own counts allow the reported limit to have been reached. */
   private boolean isReached(Refusal.Overloaded over, int asker, int calls, long bytes) {
     if (over.limit().equals("maxSessions")) {
       return sessionsAreFew();
     }
-    if (over.limit().equals("maxRepliesPerSession")) { // one that is refused waits, others pass it
+    if (over.limit().equals("maxRepliesPerSession")) { // Later calls can overtake a refused one.
       return asker >= cluster.size() && client(asker).maxInFlight() > over.allowed();
     }
-    if (over.limit().equals("maxReplyBytes")) { // each session keeps its last one, to repeat it
+    if (over.limit().equals("maxReplyBytes")) { // Each session keeps its last reply for retries.
       boolean passes = asker >= cluster.size() && client(asker).maxInFlight() > 1;
       long most = calls + sessions() + (passes ? group().maxRepliesPerSession() : 0);
       return most * cluster.ghost().longestReply() > over.allowed();
     }
-    // a call's bytes are held until its callback is over, in the world it has ended before
+    // The node holds a call's bytes until its callback returns, but the history releases them
+    // earlier.
     long held = HELD * (bytes + (long) calls * Frame.HEADER_BYTES);
     long taken = over.limit().endsWith("Bytes") ? held : calls;
     if (over.limit().startsWith("fair share of ")) {
-      return calls > 1 && 5 * taken > 4 * over.allowed(); // only the last fifth is shared
+      // Fair sharing starts at 80% of the limit.
+      return calls > 1 && 5 * taken > 4 * over.allowed();
     }
     return taken > over.allowed();
   }
 
   /**
-   * A client whose session made way waits for one, if the group keeps fewer than there were; it
-   * rests now and then, so that queries take longer, too.
+   * Returns whether the client may be waiting for a new session after eviction. Its backoff then
+   * delays queries too.
    */
   private boolean hasNoSession(Asked asked) {
     return asked.caller == Caller.CLIENT && sessionsAreFew();
@@ -329,13 +352,11 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
         < sessions();
   }
 
-  /** So many may have been opened. */
+  /** Returns an upper bound on the number of sessions opened so far. */
   private long sessions() {
     int lives = cluster.clients().stream().mapToInt(SimulatedClient::lives).sum();
     return 2L * lives + openings;
   }
-
-  // Phases.
 
   @Override
   public void calmBegins(long now) {
@@ -346,7 +367,7 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
   public void calmEnds(long now) {
     for (Asked asked : List.copyOf(open)) {
       asked.took = now - asked.at;
-      requireSoon(asked, "has no answer");
+      requireSoon(asked, "was still pending");
     }
     answered.forEach(this::requireMedian);
     open.clear();
@@ -364,7 +385,8 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
           "CALM_MEDIAN",
           String.format(
               Locale.ROOT,
-              "half of %d calls %s took %.2f ms or more of %.2f ms (%s, %d bytes queued)",
+              "median latency of %d calls (%s) was %.2f ms; the limit is %.2f ms "
+                  + "(%s, %d bytes queued)",
               calls.size(),
               which,
               took / 1e6,

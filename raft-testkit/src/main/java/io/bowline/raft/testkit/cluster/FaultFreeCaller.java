@@ -21,8 +21,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks one node in calm in each way in which an embedder can: by itself and in callbacks, small and
- * large, in a session and again. Nodes that do not lead are asked too, and say who does.
+ * Exercises one node's API during fault-free phases: direct calls, calls from callbacks, large
+ * commands, session commands and their retries. Followers are called too and must name the leader.
  */
 final class FaultFreeCaller<C, R> {
   private static final int ROUNDS_A_TIMEOUT = 4;
@@ -41,9 +41,9 @@ final class FaultFreeCaller<C, R> {
   private @Nullable RaftSession<C, R> session;
 
   /**
-   * Of the node that runs on that machine in that life.
+   * Creates the workload for one node process.
    *
-   * @param settings of the machine: a large command takes more than one batch
+   * @param settings used to size large commands so that they exceed one batch
    */
   FaultFreeCaller(
       Cluster cluster,
@@ -69,13 +69,15 @@ final class FaultFreeCaller<C, R> {
     this.largeBytes = hasRoom ? (int) Math.min(MOST_BYTES, 2 * settings.maxBatchBytes()) : 0;
   }
 
-  /** Asks for all of it, in a session of this calm: one of an earlier calm may have expired. */
+  /**
+   * Starts the workload with a new session, because the previous phase's session may have expired.
+   */
   void calmBegins() {
     session = null;
     begin();
   }
 
-  /** Asks again and again, as long as it is calm. */
+  /** Schedules rounds of calls until the fault-free phase ends. */
   private void begin() {
     simulation.at(
         simulation.now() + random.nextLong(pauseNanos),
@@ -97,7 +99,7 @@ final class FaultFreeCaller<C, R> {
     if (largeBytes > 0 && random.nextInt(4) == 0) {
       service.commands().pad(largeBytes);
       ask(Kind.LARGE_WRITE, Caller.NODE, node::propose, FaultFreeCaller::nothing);
-      service.commands().pad(0); // if it was refused before it was encoded
+      service.commands().pad(0); // Clear padding left by a command refused before encoding.
     }
     if (session == null) {
       open();
@@ -129,7 +131,7 @@ final class FaultFreeCaller<C, R> {
     }
     RecordedCall<C> call = history.invoked(slot, kind == Kind.READ, random);
     if (kind == Kind.READ && !call.isQuery()) {
-      how = node::propose; // an application without queries
+      how = node::propose; // The application has no queries.
     } else {
       call.isAsked(kind, caller);
     }
@@ -179,7 +181,9 @@ final class FaultFreeCaller<C, R> {
                 });
   }
 
-  /** One command, and the same again when it was answered: it must get the same answer. */
+  /**
+   * Proposes a command in a session and repeats it after it commits. Both replies must be equal.
+   */
   private void askInSession(RaftSession<C, R> in) {
     long sequence = in.nextSequence();
     List<@Nullable RecordedCall<C>> first = new ArrayList<>();
@@ -191,7 +195,9 @@ final class FaultFreeCaller<C, R> {
             () -> askAgain(in, sequence, first.get(0))));
   }
 
-  /** What was not answered is not asked again, and no reply to it is wanted. */
+  /**
+   * Releases the sequence number if the command does not succeed, because it will not be retried.
+   */
   private CompletableFuture<Outcome<R>> unlessRefused(
       RaftSession<C, R> in, long sequence, CompletableFuture<Outcome<R>> asked) {
     return asked.whenComplete(

@@ -3,14 +3,14 @@ package io.bowline.raft.testkit.cluster;
 import java.util.Locale;
 
 /**
- * How long a call may take when nothing is wrong, by the seed's own settings: messages, forces,
- * turns that are late, the state machine's work, and what is queued before it. No election timeout,
- * no heartbeat and no back-off stands in it, so that a call that waits for one is seen.
+ * Latency limits for calls during a fault-free phase, derived from the run's settings. They allow
+ * for message delays, fsyncs, scheduling delays, apply time and queued data. They exclude election
+ * timeouts, heartbeats and backoff, so a call that waits for one of those fails the check.
  *
- * @param forceNanos of the slowest disk, in the mean
- * @param stageNanos by which a turn is late, in the mean
- * @param applyNanos of a turn of the slowest state machine, in the mean
- * @param batchBytes of the smallest batch or window
+ * @param forceNanos mean fsync time of the slowest disk
+ * @param stageNanos largest mean scheduling delay of a stage
+ * @param applyNanos mean batch time of the slowest state machine
+ * @param batchBytes smallest batch or send window size
  */
 record FaultFreeLatencyBound(long forceNanos, long stageNanos, long applyNanos, long batchBytes) {
   private static final long MILLI = 1_000_000L;
@@ -29,22 +29,25 @@ record FaultFreeLatencyBound(long forceNanos, long stageNanos, long applyNanos, 
     return new FaultFreeLatencyBound(force, stage, apply, batch);
   }
 
-  /** A window's bytes take a round trip and a force at each end; delays are mostly short. */
+  /**
+   * Estimates the time to drain queued bytes: each window needs a round trip and an fsync at each
+   * end.
+   */
   private long queued(long bytes) {
     return bytes / batchBytes * (2 * MILLI + 3 * forceNanos + 4 * stageNanos + applyNanos);
   }
 
   /**
-   * No call takes longer. The draws of forces and of late turns have no upper end: thirty times the
-   * mean in one call is one in 10^11.
+   * Returns the limit for any single call. Fsync and scheduling delays are exponentially
+   * distributed; the chance that one call totals 30 times their mean is about 1 in 10^11.
    */
   long worst(long bytes) {
     return 15 * MILLI + 30 * (forceNanos + stageNanos) + 12 * applyNanos + 3 * queued(bytes);
   }
 
   /**
-   * Half of the calls of one kind and caller take no longer: a force that is under way, the own one
-   * and one elsewhere, and twice as much again, for a few calls may share a slow one.
+   * Returns the limit for the median. It allows three fsyncs (one already running, one local and
+   * one remote), tripled because several calls can share a slow fsync.
    */
   long median(long bytes) {
     return 5 * MILLI + 9 * (forceNanos + stageNanos + applyNanos) + queued(bytes);
@@ -54,7 +57,7 @@ record FaultFreeLatencyBound(long forceNanos, long stageNanos, long applyNanos, 
   public String toString() {
     return String.format(
         Locale.ROOT,
-        "force %.2f ms, late turn %.2f ms, apply %.2f ms, batch %d bytes",
+        "fsync %.2f ms, scheduling delay %.2f ms, apply %.2f ms, batch %d bytes",
         forceNanos / 1e6,
         stageNanos / 1e6,
         applyNanos / 1e6,

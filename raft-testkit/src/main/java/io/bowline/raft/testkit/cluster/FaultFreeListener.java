@@ -1,10 +1,14 @@
 package io.bowline.raft.testkit.cluster;
 
-/** Is told of the phases of a run in which nothing is wrong. */
+/** Notified when a fault-free phase begins and ends. */
 public interface FaultFreeListener {
-  /** All nodes that can serve have settled, and nothing strikes until the phase ends. */
+  /**
+   * Called once all participating nodes have settled. No fault is injected until the phase ends.
+   */
   void calmBegins(long now);
 
-  /** Faults strike again, or the run is healed for good. */
+  /**
+   * Called when faults resume, the nodes must settle again, or the cluster is healed permanently.
+   */
   void calmEnds(long now);
 }

@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Where operators have worked, one of them asks in calm for something that costs the group no
- * leader: it must be done at the first call, and soon.
+ * Checks that a membership change in a fault-free phase succeeds promptly at the first attempt. The
+ * change never affects the leader, and is made only in runs that have already requested one.
  */
 final class FaultFreeMembershipChecks implements FaultFreeListener {
   private static final List<MembershipChangeKind> KINDS =
@@ -23,10 +23,12 @@ final class FaultFreeMembershipChecks implements FaultFreeListener {
           MembershipChangeKind.MOVE,
           MembershipChangeKind.DESCRIBE);
 
-  /** A newcomer is dialled by then, and has said what it is. */
+  /** Time to connect to a new node and complete the handshake. */
   private static final long MET_NANOS = 1_500_000_000L;
 
-  /** Two entries, each behind the one before, and a look at what has become of them. */
+  /**
+   * A change may take as long as three calls: two consecutive entries and a check of the result.
+   */
   private static final int CALLS = 3;
 
   private final Cluster cluster;
@@ -63,7 +65,8 @@ final class FaultFreeMembershipChecks implements FaultFreeListener {
         CALLS * (calls.worstNow() + heartbeat) + (draw.newcomers().isEmpty() ? 0 : MET_NANOS);
     OperatorRequest errand = cluster.operators().ask(draw.changes(), Duration.ofNanos(most));
     if (errand != null) {
-      simulation.world(now + most, leader, "is it done?", () -> requireDone(errand, mine, most));
+      simulation.world(
+          now + most, leader, "membership change deadline", () -> requireDone(errand, mine, most));
     }
   }
 
@@ -80,11 +83,11 @@ final class FaultFreeMembershipChecks implements FaultFreeListener {
       throw simulation.failure(
           "CALM_WISH_IS_DONE",
           errand.wish()
-              + " has "
+              + " should succeed at the first attempt, but has outcome "
               + errand.outcome()
               + " after "
               + errand.wish().calls()
-              + " calls and "
+              + " attempts and "
               + most / 1e6
               + " ms");
     }

@@ -18,9 +18,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The phases of a run in which nothing is wrong. One begins with a {@link CalmFault}: what is on is
- * undone, and nothing strikes. When the nodes have settled for an election timeout, those who
- * observe are told that calm begins.
+ * Controls the intervals of a run that have no faults, in which stricter checks apply.
+ *
+ * <p>A {@link CalmFault} undoes the active faults and suppresses new ones. Once the nodes have
+ * followed one leader and kept up with it for an election timeout, the phase becomes active and
+ * listeners are notified. A leadership transfer deactivates it until the nodes settle again.
  */
 public final class FaultFreePhases {
   private static final long LOOK_NANOS = 50_000_000L;
@@ -33,7 +35,7 @@ public final class FaultFreePhases {
   private final FaultFreeCallChecks calls;
   private final FaultFreeStabilityChecks group;
 
-  /** The slots of those that were no members when the calm began. */
+  /** Slots that were not participating when the phase became active. */
   private final Set<Integer> outside = new TreeSet<>();
 
   private @Nullable NetworkSettings network;
@@ -53,10 +55,7 @@ public final class FaultFreePhases {
     this.group = new FaultFreeStabilityChecks(cluster, settings, calls);
   }
 
-  /**
-   * What nodes do in calm is judged, and so is each call that is asked; each node is asked in all
-   * ways.
-   */
+  /** Registers the checks that apply during fault-free phases. */
   void holdToServing() {
     observe(group);
     cluster.network().observe(group);
@@ -66,22 +65,25 @@ public final class FaultFreePhases {
     cluster.history().observe(calls);
   }
 
-  /** That client is told that a bound is reached. */
+  /** Checks an overload refusal sent to a client. */
   void overloaded(int client, Refusal.Overloaded over) {
     calls.overloaded(client, over);
   }
 
-  /** The largest election timeout of its nodes. */
+  /** Returns the largest election timeout of any node. */
   public long patienceNanos() {
     return patience;
   }
 
-  /** What a node does when nothing is wrong. */
+  /** Returns the checks on leader stability and follower progress. */
   FaultFreeStabilityChecks group() {
     return group;
   }
 
-  /** That node says that it leads no more; one with a spoilt disk may halt at any time. */
+  /**
+   * Checks a leader's step-down. A node with a corrupt disk may halt at any time, after which the
+   * others must settle again.
+   */
   void leadershipLost(int slot, long term) {
     group.leadershipLost(slot, term);
     if (calm && cluster.protocol().isSpoilt(slot)) {
@@ -94,30 +96,32 @@ public final class FaultFreePhases {
     listeners.add(listener);
   }
 
-  /** Whether nothing may strike: calm has begun, or will when the nodes have settled. */
+  /** Returns whether faults are suppressed, even if the nodes have not settled yet. */
   public boolean isQuiet() {
     return quiet;
   }
 
   /**
-   * Whether all that take part have run, with their disks and clocks, for so long: what was wrong
-   * before explains nothing any more.
+   * Returns whether all participating nodes, disks and clocks have run normally for {@code nanos},
+   * so that earlier faults no longer excuse a failure.
    */
   boolean isUnhinderedFor(long nanos) {
     return quiet && (calm || simulation.now() - hinderedAt > nanos);
   }
 
-  /** Since when all nodes obey one leader; of a calm that has begun. */
+  /**
+   * Returns the time since which all nodes have followed one leader. Valid only in an active phase.
+   */
   long settledSince() {
     return settledSince;
   }
 
-  /** Whether the nodes have settled, and nothing strikes. */
+  /** Returns whether faults are suppressed and the nodes have settled. */
   boolean isCalm() {
     return calm;
   }
 
-  /** Runs it now, or when the quiet is over. */
+  /** Injects a fault now, or defers it until faults are no longer suppressed. */
   public void afterwards(Runnable strikes) {
     if (quiet) {
       later.add(strikes);
@@ -126,7 +130,7 @@ public final class FaultFreePhases {
     }
   }
 
-  /** Everything is whole, and nothing strikes any more until it ends. */
+  /** Undoes the active faults and suppresses new ones until {@link #end}. */
   public void begin() {
     if (quiet || cluster.isHealed()) {
       return;
@@ -144,7 +148,7 @@ public final class FaultFreePhases {
     look(phase);
   }
 
-  /** Faults may strike again. */
+  /** Ends the phase and injects the deferred faults. */
   public void end() {
     if (!quiet) {
       return;
@@ -163,8 +167,8 @@ public final class FaultFreePhases {
   }
 
   /**
-   * A leader hands over, for a reason that is checked elsewhere: calm goes on when its successor
-   * has settled.
+   * Suspends the phase until the nodes settle after a leadership transfer. The reason for the
+   * transfer is checked separately.
    */
   void settleAnew() {
     simulation.marks().hitIf(calm, LeadershipTransferCoverage.YIELDED_IN_CALM);
@@ -201,8 +205,9 @@ public final class FaultFreePhases {
   }
 
   /**
-   * Whether that node takes part: its disk is whole, and the committed membership names its
-   * directory, or the founding may still do so. One that is added in calm has not settled.
+   * Returns whether the fault-free checks cover a node: its disk is intact and its replica is a
+   * committed member, or may still become one through bootstrap. Nodes added during the phase are
+   * excluded because they have not settled.
    */
   boolean takesPart(int slot) {
     return !cluster.protocol().isSpoilt(slot)
@@ -220,9 +225,9 @@ public final class FaultFreePhases {
   }
 
   /**
-   * Whether all that take part run, obey one leader, and have applied what was committed; so has
-   * the leader, also if its disk is spoilt. A client may wait in vain for a process that stands, so
-   * none does.
+   * Returns whether the leader (even with a corrupt disk) and all participating nodes are running,
+   * agree on the leader and have applied the committed entries. No other process may be paused
+   * either, because a client could be waiting for it.
    */
   private boolean isSettled() {
     int leader = cluster.leaderSlot();
@@ -239,14 +244,21 @@ public final class FaultFreePhases {
     return true;
   }
 
-  /** A leader answers nothing before it has committed in its own term (§8). */
+  /**
+   * A leader serves no calls until it has committed an entry of its own term (Raft paper, section
+   * 8).
+   */
   private boolean hasCommitted(int leader) {
     LogTermModel log = cluster.protocol().node(leader).durable().log();
-    long committed = Math.min(cluster.protocol().commitIndex(), log.last()); // its disk may be last
+    // The leader's disk may lag.
+    long committed = Math.min(cluster.protocol().commitIndex(), log.last());
     return log.holds(committed, log.lastTerm());
   }
 
-  /** Whether its log says that it is to be no voter: who leads then steps down at the end (§6). */
+  /**
+   * Returns whether a node's own log removes it from the voters. Such a leader steps down when the
+   * change commits (Raft paper, section 6).
+   */
   boolean goes(int slot) {
     Membership members = cluster.protocol().node(slot).effective();
     Member self = members == null ? null : members.member(cluster.id(slot));

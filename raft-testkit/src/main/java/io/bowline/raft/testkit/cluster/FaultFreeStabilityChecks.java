@@ -7,9 +7,9 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.List;
 
 /**
- * In calm leaders stay and followers keep up: nobody campaigns who hears a leader, no term changes,
- * and what was committed is durable and applied everywhere a heartbeat and a call's time later,
- * also while it writes all the time.
+ * Checks that the group is stable during a fault-free phase. No node campaigns, the term does not
+ * change, and committed entries are durable and applied everywhere within a heartbeat interval plus
+ * one call's latency bound, even under continuous writes.
  */
 final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetwork.Observer {
   private final Cluster cluster;
@@ -46,12 +46,17 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
     }
     if (message instanceof Message.PreVote || message instanceof Message.RequestVote) {
       throw simulation.failure(
-          "CALM_NO_CAMPAIGN", cluster.id(from) + " hears its leader and sends " + message);
+          "CALM_NO_CAMPAIGN",
+          cluster.id(from) + " campaigned despite a healthy leader: " + message);
     }
     if (message.term() > term) {
       throw simulation.failure(
           "CALM_LEADER_STAYS",
-          cluster.id(from) + " speaks for term " + message.term() + ", it was " + term);
+          cluster.id(from)
+              + " moved to term "
+              + message.term()
+              + " in a fault-free phase that began in term "
+              + term);
     }
   }
 
@@ -61,9 +66,8 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
   }
 
   /**
-   * That node says that it leads no more. Before calm has begun it may have met a later term; of
-   * itself it steps down only for what was wrong in the last election timeouts, or because an
-   * operator has made it a learner.
+   * Checks a step-down. It is allowed only before the nodes settle, and only because of a higher
+   * term, a fault in the last two election timeouts, or the leader's removal from the voters.
    */
   void leadershipLost(int slot, long lostTerm) {
     FaultFreePhases phases = cluster.calm();
@@ -73,7 +77,8 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
             && !phases.goes(slot);
     if (phases.takesPart(slot) && (phases.isCalm() || ofItself)) {
       throw simulation.failure(
-          "CALM_LEADER_STAYS", cluster.id(slot) + " steps down in term " + lostTerm);
+          "CALM_LEADER_STAYS",
+          cluster.id(slot) + " stepped down in term " + lostTerm + " without a fault");
     }
   }
 
@@ -86,7 +91,7 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
     return true;
   }
 
-  /** What is committed now must be everywhere in time; then the next look begins. */
+  /** Schedules a recurring check that the entries committed now reach every node in time. */
   private void mark(int mine) {
     long applied = cluster.ghost().lastIndex();
     long committed = cluster.protocol().commitIndex();
@@ -96,7 +101,7 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
     simulation.world(
         simulation.now() + patience,
         -1,
-        "kept up?",
+        "check follower progress",
         () -> {
           if (mine == phase) {
             cluster
@@ -108,8 +113,8 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
   }
 
   /**
-   * So far it must have applied then. A slow state machine may be slower than the group writes: it
-   * takes an entry in three turns at least.
+   * Returns the index that a node must have applied by the deadline. A slow state machine may lag,
+   * but must apply at least one entry per three apply iterations.
    */
   private static long least(SimulatedNode node, long applied, long patience) {
     long turn = node.settings().applyNanos() + node.settings().stageNanos() + 1;
@@ -127,8 +132,8 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
           "CALM_KEEPS_UP",
           cluster.id(slot)
               + (" has applied " + node.lastApplied() + " of " + applied)
-              + (" and holds " + durable + " of " + committed)
-              + (" that were committed " + patience / 1e6 + " ms ago"));
+              + (" and persisted " + durable + " of " + committed)
+              + (" entries that were committed " + patience / 1e6 + " ms ago"));
     }
   }
 }

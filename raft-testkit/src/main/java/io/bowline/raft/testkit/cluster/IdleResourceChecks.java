@@ -14,14 +14,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a run has come to rest and nobody asks for anything, its nodes cost little and hold little:
- * the world has counted what they do, and a walk over their objects finds what they have kept.
+ * Checks that idle nodes do little work and retain little memory at the end of a run. Work is
+ * measured by the simulator's counters, and memory by walking each node's object graph.
  */
 public final class IdleResourceChecks {
-  /** What was under way when the last call ended is over by then. */
+  /** Time for background work to finish after the last call. */
   static final long SETTLE_NANOS = 1_000_000_000L;
 
-  /** An election may take so many, for votes may be split. */
+  /** Election timeouts allowed for electing a leader, including split votes. */
   private static final int ELECTION_TIMEOUTS = 8;
 
   private static final int LOOKS = 4;
@@ -40,11 +40,11 @@ public final class IdleResourceChecks {
     this.groups = cluster.neighbour() == null ? 1 : 2;
   }
 
-  /** Lets them rest for a while; {@code whole} are the slots of the nodes that are healed. */
+  /** Runs the idle cluster for a while and checks the healed nodes, whose slots are given. */
   public void check(List<Integer> whole) {
     for (int slot : whole) {
       if (cluster.node(slot).standstill().isOn()) {
-        return; // what waits there comes when it is over, and nobody rests before
+        return; // The cluster cannot be idle while a paused node has queued work.
       }
     }
     long snapshots = snapshots();
@@ -64,7 +64,7 @@ public final class IdleResourceChecks {
     new MembershipViewChecks(cluster).require(whole);
     for (SimulatedClient<?, ?> client : cluster.clients()) {
       Life life = client.life();
-      if (life != null && !life.isDead()) { // who crashed holds what it had asked for
+      if (life != null && !life.isDead()) { // A crashed client still references its calls.
         LeakChecks allowed = new LeakChecks(cluster.size(), 1, 0, 0, 0, 0, true);
         requireLean(client.slot(), client.client(), allowed);
       }
@@ -72,9 +72,9 @@ public final class IdleResourceChecks {
   }
 
   /**
-   * False if nobody can say: a broken node came back and is helped, or messages come without end
-   * that were on their way for long, which have costs of their own. One that was writing a snapshot
-   * ends that first, and its log behind it.
+   * Checks the work done while idle, and returns false if the measurement is inconclusive: a broken
+   * node came back, or delayed messages kept arriving. An interval in which a snapshot completes is
+   * measured again.
    */
   private boolean restsFrugally(List<Integer> whole, long snapshotsBefore) {
     long snapshots = snapshotsBefore;
@@ -92,12 +92,12 @@ public final class IdleResourceChecks {
       }
       String excess = excess(whole, before);
       if (cluster.operators().transfers().words() > words) {
-        return false; // a voter that stays broken is preferred, and has looked well for long enough
+        return false; // The leader tried to transfer to a preferred voter that is broken.
       } else if (excess == null) {
         return true;
       } else if (simulation.marks().newestTerm > term && !hasElected) {
         hasElected =
-            true; // who led had lost its quorum before all was whole; a second time is news
+            true; // Allow one election: the leader may have lost its quorum before healing.
       } else if (cluster.network().counts().late() == late && snapshots() == snapshots) {
         throw simulation.failure("COST_AT_REST", excess);
       }
@@ -111,7 +111,7 @@ public final class IdleResourceChecks {
     return now == null ? cluster.protocol().foundings().founders() : now.members().size();
   }
 
-  /** In the group of which it has more. */
+  /** Returns the number of peers in the larger group. */
   private int peers() {
     return Math.max(members(), groups > 1 ? cluster.protocol().foundings().founders() : 0) - 1;
   }
@@ -132,7 +132,7 @@ public final class IdleResourceChecks {
     return null;
   }
 
-  /** What the broken nodes do: another life, or one that goes on again, is another answer. */
+  /** Captures the state of the unhealed nodes, so that a restart or resume can be detected. */
   private List<Object> others(List<Integer> whole) {
     List<Object> all = new ArrayList<>();
     for (SimulatedNode node : cluster.nodes()) {
@@ -145,7 +145,10 @@ public final class IdleResourceChecks {
     return all;
   }
 
-  /** Who led may be among those that stay broken; then the others elect another one first. */
+  /**
+   * Returns the time to wait before measuring. It includes an election if the leader may be among
+   * the broken nodes.
+   */
   private long settleNanos(boolean someAreBroken) {
     long timeout = 0;
     for (SimulatedNode node : cluster.nodes()) {
@@ -159,7 +162,7 @@ public final class IdleResourceChecks {
         IdleCostLimits.of(WATCH_NANOS, peers(), groups, node.settings().bounds())
             .with(broken, simulation.counts().largest())
             .excess(spent, node.leads() || leadsNeighbourAlone(node));
-    return excess == null ? null : cluster.id(node.slot()) + " costs " + excess;
+    return excess == null ? null : cluster.id(node.slot()) + " exceeds its idle budget: " + excess;
   }
 
   private boolean leadsNeighbourAlone(SimulatedNode node) {
@@ -168,15 +171,16 @@ public final class IdleResourceChecks {
 
   private void requireLean(SimulatedNode node, boolean allAnswer) {
     StorageChecks log = node.checks();
-    long most = groups > 1 ? node.settings().maxBatchBytes() : 0; // the other group's is not seen
+    // The second group is not observed.
+    long most = groups > 1 ? node.settings().maxBatchBytes() : 0;
     long largest = Math.max(most, Math.max(simulation.counts().largest(), log.largestBatch()));
-    long terms = log.log().count(); // an overwrite begins a piece
+    long terms = log.log().count(); // Each overwrite starts a new log range.
     long files = node.disk().counts().seals + node.disk().bytes() / (64 << 10) + terms;
     LeakChecks allowed =
         new LeakChecks(
             cluster.size() - 1,
             groups,
-            2 * cluster.clients().size(), // one to the leader, one to read from
+            2 * cluster.clients().size(), // Connections to the leader and to the read node.
             files,
             terms,
             Math.max(node.settings().tailCacheBytes(), largest) + 3 * largest,
@@ -184,7 +188,9 @@ public final class IdleResourceChecks {
     requireLean(node.slot(), node.node(), allowed);
   }
 
-  /** What waits for its turn at that instant is gone a little later; a leak stays. */
+  /**
+   * Checks for leaks, sampling several times because queued work can look like a leak for a moment.
+   */
   private void requireLean(int slot, @Nullable Object root, LeakChecks allowed) {
     if (root == null) {
       return;

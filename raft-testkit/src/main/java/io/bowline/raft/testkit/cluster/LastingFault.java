@@ -3,13 +3,13 @@ package io.bowline.raft.testkit.cluster;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Prng;
 
-/** The fault that a node keeps when the rest of its cluster is whole again. */
+/** A permanent fault given to a node when the rest of the cluster is healed. */
 enum LastingFault {
   GONE,
   HEARS_NOBODY,
   IS_HEARD_BY_NOBODY,
   CUT_OFF,
-  /** It still talks, as with the next one. */
+  /** The disk stays full, but the node can still communicate. */
   DISK_IS_FULL,
   DISK_STANDS;
 

@@ -20,12 +20,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Operators who ask a node to hand over; each outcome comes in time and is true. */
+/** Requests leadership transfers and checks that each outcome is timely and accurate. */
 public final class LeadershipTransferOperator implements SimulatedNetwork.Observer {
   private static final long LOOK_NANOS = 150_000_000L;
   private static final long LATE_NANOS = 250_000_000L;
 
-  /** One call at one life of a node. */
+  /** One transfer request to one node process. */
   public final class Transfer {
     private final SimulatedNode machine;
     private final Life life;
@@ -44,12 +44,12 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
       this.toldBefore = told();
     }
 
-    /** How often its node has told the one who is named to take over. */
+    /** Returns how often the node has told the target to take over. */
     private int told() {
       return to != null && cluster.has(to) ? checks.told(machine.slot(), cluster.slot(to)) : 0;
     }
 
-    /** Null while there is none, or if the node has died. */
+    /** Returns the outcome, or null if it is pending or the node crashed first. */
     public @Nullable TransferOutcome outcome() {
       return outcome;
     }
@@ -63,8 +63,8 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
       return "the transfer from "
           + cluster.id(machine.slot())
           + " to "
-          + (to == null ? "the best one" : to)
-          + " of "
+          + (to == null ? "any voter" : to)
+          + " requested at "
           + askedAt / 1e9
           + " s";
     }
@@ -75,7 +75,7 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   private final LeadershipTransferChecks checks;
   private final List<Transfer> open = new ArrayList<>();
 
-  /** The newest term in which each node has given up its lease. */
+  /** For each node, the latest term in which it released its lease. */
   private final long[] releasedIn;
 
   private long words;
@@ -89,8 +89,8 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   }
 
   /**
-   * Asks the node in that slot to hand over to that one, or to the best one; null if it does not
-   * run.
+   * Asks a node to transfer leadership to {@code to}, or to the best voter if that is null. Returns
+   * null if the node is down.
    */
   public @Nullable Transfer ask(int slot, @Nullable NodeId to) {
     SimulatedNode machine = cluster.node(slot);
@@ -111,7 +111,7 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
                           simulation.world(
                               simulation.now(),
                               slot,
-                              "operator hears " + told,
+                              "operator receives " + told,
                               () -> told(transfer, told, thrown));
                         }
                       });
@@ -120,17 +120,17 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     return transfer;
   }
 
-  /** Whether nobody waits for one. */
+  /** Returns whether no transfer request is pending. */
   boolean rest() {
     return open.stream().allMatch(Transfer::isEnded);
   }
 
-  /** How many words of hand-overs were sent or heard so far. */
+  /** Returns the number of leadership transfer messages sent or received so far. */
   long words() {
     return words;
   }
 
-  /** Whether the leader's membership prefers one of those voters to it. */
+  /** Returns whether a voter in one of the slots has a higher priority than the leader. */
   public boolean leaderWouldYieldTo(List<Integer> slots) {
     Membership members = cluster.protocol().members().committed();
     int leader = cluster.leaderSlot();
@@ -139,7 +139,10 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
         && LeadershipTransferChecks.prefers(members, leader, voter -> isOneOf(slots, voter));
   }
 
-  /** The machine may be a learner, beside a voter of its id whose directory is lost. */
+  /**
+   * Compares incarnations too, because a machine may run a learner with the node ID of a lost
+   * voter.
+   */
   private boolean isOneOf(List<Integer> slots, Member voter) {
     return slots.contains(cluster.slot(voter.id()))
         && cluster.protocol().foundings().isThere(voter);
@@ -189,7 +192,10 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     cluster.calm().settleAnew();
   }
 
-  /** It has an election timeout, by a clock that may be slow. */
+  /**
+   * Polls a transfer, which must end within an election timeout plus an allowance for clock drift
+   * and scheduling.
+   */
   private void look(Transfer transfer) {
     if (transfer.isEnded()) {
       open.remove(transfer);
@@ -208,11 +214,12 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
 
   private void told(Transfer transfer, @Nullable TransferOutcome told, @Nullable Throwable thrown) {
     if (told == null) {
-      throw simulation.failure("THREE_OUTCOMES", transfer + " has ended with " + thrown);
+      throw simulation.failure("THREE_OUTCOMES", transfer + " completed exceptionally: " + thrown);
     }
     transfer.outcome = told;
     if (!isTrue(transfer, told)) {
-      throw simulation.failure("TRANSFER_IS_TRUE", transfer + " is answered by " + told);
+      throw simulation.failure(
+          "TRANSFER_IS_TRUE", transfer + " reported an incorrect outcome: " + told);
     }
   }
 
@@ -255,7 +262,10 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     };
   }
 
-  /** By some membership that this node may have gone by since then. */
+  /**
+   * Returns whether {@code id} was not a voter in some membership that the node may have used since
+   * the given time.
+   */
   private boolean wasNoVoter(int slot, NodeId id, long since) {
     List<Membership> all = new ArrayList<>(cluster.protocol().members().since(since));
     Optional.ofNullable(cluster.node(slot).checks().effective()).ifPresent(all::add);

@@ -5,19 +5,19 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Within this time what was healed must serve and come to rest, by the seed's own settings
- * (protocol 7, 10): elections, the calls that wait, pauses, and the missing bytes by what a window
- * lets through at each round trip. No long timeout stands in for it.
+ * The time within which a healed cluster must serve calls and become idle (protocol 7, 10). It is
+ * derived from the run's settings, because a generous fixed timeout would hide slow recovery. It
+ * covers elections, pending calls, pauses, and catching up at one batch per round trip.
  *
- * @param electionNanos t, the largest election timeout
- * @param callNanos the longest call of a client or of a node's embedder
- * @param pauseNanos until the last paused process, or clock that stands, goes on
- * @param bytes of all that was asked
- * @param batchBytes of the smallest batch
- * @param roundTripNanos three forces, and 10 ms for each node
- * @param applyNanos the longest time that a state machine takes for a batch
- * @param sessionNanos until a session that nobody uses any more makes way for another one, if those
- *     of all the lives that clients had are more than the group keeps
+ * @param electionNanos the largest election timeout
+ * @param callNanos the largest call timeout
+ * @param pauseNanos time until all paused processes and stopped clocks resume
+ * @param bytes total size of all calls
+ * @param batchBytes the smallest batch size
+ * @param roundTripNanos three fsyncs plus 10 ms per node
+ * @param applyNanos the longest time to apply a batch
+ * @param sessionNanos time until an abandoned session can be evicted, or 0 if clients cannot have
+ *     reached the session limit
  */
 public record LivenessBound(
     long electionNanos,
@@ -28,10 +28,10 @@ public record LivenessBound(
     long roundTripNanos,
     long applyNanos,
     long sessionNanos) {
-  /** A session that was used within a minute makes way for none; clocks are 5 % off at most. */
+  /** A session can be evicted after one idle minute; this adds 5% for clock drift. */
   private static final long SESSION_NANOS = 63_000_000_000L;
 
-  /** Of one life of a client: it opens one, and another one if that was lost to it. */
+  /** A client process opens one session, and a second if it loses the first. */
   private static final int SESSIONS_A_LIFE = 2;
 
   private static final long EMBEDDERS_CALL_NANOS = 5_000_000_000L;
@@ -74,17 +74,15 @@ public record LivenessBound(
         + (bytes / batchBytes + 100) * (roundTripNanos + applyNanos);
   }
 
-  /**
-   * For the failure: what did not happen within it, and how far the nodes in those slots have come.
-   */
+  /** Builds the failure message for a missed deadline, including each node's progress. */
   public String missed(String what, Cluster cluster, List<Integer> healed) {
     StringBuilder text = new StringBuilder();
-    text.append("does not ").append(what).append(" within ").append(this).append(", healed are");
+    text.append("does not ").append(what).append(" within ").append(this).append("; healed nodes");
     for (int slot : healed) {
       text.append(' ').append(cluster.id(slot));
     }
-    text.append(": ").append(cluster.history().pending()).append(" calls wait, ");
-    text.append(cluster.history().counted()).append(" were answered, applied");
+    text.append(": ").append(cluster.history().pending()).append(" calls pending, ");
+    text.append(cluster.history().counted()).append(" completed, applied indexes");
     for (SimulatedNode node : cluster.nodes()) {
       text.append(' ').append(node.isUp() ? String.valueOf(node.lastApplied()) : "down");
     }

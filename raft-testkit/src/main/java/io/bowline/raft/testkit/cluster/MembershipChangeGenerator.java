@@ -17,9 +17,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds changes of one kind that fit a membership, and sets up the machines that are to come in.
- */
+/** Generates random changes to a membership and prepares the machines of the nodes to be added. */
 public final class MembershipChangeGenerator {
   private static final List<MembershipChangeKind> PARTS =
       List.of(
@@ -39,7 +37,7 @@ public final class MembershipChangeGenerator {
   private final Prng random;
   private final List<MemberChange> changes = new ArrayList<>();
 
-  /** The slots of those of whom a change speaks already, and of those that none may. */
+  /** Slots that are excluded or already affected by a change. */
   private final List<Integer> taken = new ArrayList<>();
 
   private final List<Integer> newcomers = new ArrayList<>();
@@ -51,28 +49,28 @@ public final class MembershipChangeGenerator {
     this.random = random;
   }
 
-  /** No change speaks of that node. */
+  /** Excludes a node from the generated changes. */
   public MembershipChangeGenerator without(int slot) {
     taken.add(slot);
     return this;
   }
 
-  /** Empty if none has fitted. */
+  /** Returns the generated changes; empty if none was applicable. */
   public List<MemberChange> changes() {
     return changes;
   }
 
-  /** The machines that have got an empty disk; nobody has started them. */
+  /** Returns the slots that were given a new disk. The caller must start them. */
   public List<Integer> newcomers() {
     return newcomers;
   }
 
-  /** The slot of the node under change, the last one of several; negative if there is none. */
+  /** Returns the slot affected by the latest change, or a negative value if there is none. */
   public int subject() {
     return subject;
   }
 
-  /** Adds a change of that kind, if one fits. */
+  /** Adds a change of the given kind, if one is applicable. */
   public MembershipChangeGenerator draw(MembershipChangeKind kind) {
     switch (kind) {
       case ADD -> newcomer(id -> new MemberChange.AddVoter(id, Names.address(id)));
@@ -100,7 +98,7 @@ public final class MembershipChangeGenerator {
     return cluster.protocol().budget().isLost(member);
   }
 
-  /** An id that stands twice is in the midst of a replacement. */
+  /** A node ID appears twice while one incarnation is replacing another. */
   private boolean isSingle(Member member) {
     return base.members().stream().filter(other -> other.id().equals(member.id())).count() == 1;
   }
@@ -109,7 +107,10 @@ public final class MembershipChangeGenerator {
     return member.role() == role && isSingle(member);
   }
 
-  /** Small groups seldom shrink, or most runs would end as one of them. */
+  /**
+   * Rarely shrinks a group of two voters, because most runs would otherwise end with a single
+   * voter.
+   */
   private boolean mayStopVoting(Member member) {
     long going =
         changes.stream()
@@ -121,7 +122,7 @@ public final class MembershipChangeGenerator {
     return is(member, Role.VOTER) && (voters > 2 || (voters == 2 && random.nextInt(3) == 0));
   }
 
-  /** One that is lost or leads is meant more often than chance would have it. */
+  /** Picks a matching member, with a bias towards the leader and lost replicas. */
   private @Nullable Member pick(Predicate<Member> fits) {
     List<Member> some =
         base.members().stream()
@@ -148,7 +149,10 @@ public final class MembershipChangeGenerator {
     changes.add(change);
   }
 
-  /** A spare machine first: one that was removed stays around as long as may be. */
+  /**
+   * Adds a new node, preferring an unused spare so that removed nodes keep running as long as
+   * possible.
+   */
   private void newcomer(Function<NodeId, MemberChange> change) {
     List<SimulatedNode> free =
         cluster.nodes().stream()
@@ -180,7 +184,7 @@ public final class MembershipChangeGenerator {
     newcomers.add(slot);
   }
 
-  /** Another machine takes that member's place, if one is free. */
+  /** Replaces the member with a free machine, if there is one. */
   public MembershipChangeGenerator replace(@Nullable Member old) {
     if (old != null) {
       taken.add(Names.slot(old.id()));

@@ -1,6 +1,9 @@
 package io.bowline.raft.testkit.cluster;
 
-/** The kinds of an operator's wish; of whom, he decides when he reads the membership. */
+/**
+ * The kinds of membership change that a simulated operator requests. The affected node is chosen at
+ * the time of the request.
+ */
 public enum MembershipChangeKind {
   ADD,
   ADD_LEARNER,
@@ -9,20 +12,23 @@ public enum MembershipChangeKind {
   REMOVE,
   REMOVE_LEARNER,
   REPLACE,
-  /** A member whose disk is lost comes back under its id; one is emptied if none is lost. */
+  /**
+   * Replaces a member that lost its disk with a new incarnation. Wipes a disk first if none is
+   * lost.
+   */
   REPLACE_SAME_ID,
   MOVE,
   DESCRIBE,
-  /** Other bounds of sessions, mostly tighter ones. */
+  /** Changes the group settings, usually to tighter session limits. */
   SET,
-  /** Two or three of the others, of different nodes, as one change. */
+  /** Combines up to three changes to different nodes in one request. */
   SEVERAL,
-  /** A directory that was removed is to be added as it is. */
+  /** Tries to add a removed replica again without wiping it. */
   ADD_REMOVED,
-  /** Anything of anybody, whether it can be or not. */
+  /** Requests an arbitrary change, which may be invalid. */
   NONSENSE;
 
-  /** Whether a group in which nothing is wrong does it. */
+  /** Returns whether a healthy group is expected to accept this kind of change. */
   boolean isSensible() {
     return this != ADD_REMOVED && this != NONSENSE;
   }

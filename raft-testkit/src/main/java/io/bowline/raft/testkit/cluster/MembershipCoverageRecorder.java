@@ -13,7 +13,7 @@ import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.simulation.Marks;
 import java.util.Map;
 
-/** The rare events that the outcomes of wishes show. */
+/** Records coverage points for the outcomes of membership changes. */
 final class MembershipCoverageRecorder {
   private static final Map<Reason, MembershipCoverage> REFUSALS =
       Map.of(

@@ -21,8 +21,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those who change the membership of a run. They may ask for anything at any time, but for what
- * would leave the group without a majority of whole disks: from that only a recovery leads back.
+ * The simulated operators that change the membership. They may request any change at any time,
+ * except one that would leave no majority of intact disks, because only disaster recovery could
+ * repair that.
  */
 public final class MembershipOperators {
   private static final int MOST_AT_ONCE = 3;
@@ -53,7 +54,8 @@ public final class MembershipOperators {
   }
 
   /**
-   * Whether that node may have appended the end of that voter, and not yet given it to its disk.
+   * Returns whether the node in {@code slot} may have appended, but not yet written to disk, an
+   * entry that removes {@code id} from the voters.
    */
   boolean unseats(int slot, NodeId id) {
     return alive().stream().anyMatch(errand -> errand.wish().unseats(slot, id));
@@ -64,22 +66,22 @@ public final class MembershipOperators {
     return errands;
   }
 
-  /** What changes of the membership are held to. */
+  /** Returns the checks on membership changes. */
   public MembershipChangeChecks checks() {
     return checks;
   }
 
-  /** Those of them who move the leadership. */
+  /** Returns the operator that requests leadership transfers. */
   public LeadershipTransferOperator transfers() {
     return transfers;
   }
 
-  /** Who runs that node reads by lease in a moment. */
+  /** Schedules an immediate lease read on a node. */
   public void readByLease(int slot) {
     cluster.node(slot).withProcess(NodeProcess::readByLease);
   }
 
-  /** How nodes are configured from their next start on. */
+  /** Sets the election options that nodes use from their next start. */
   public void configure(boolean withPreVote, boolean withCheckQuorum) {
     preVote = withPreVote;
     checkQuorum = withCheckQuorum;
@@ -92,30 +94,36 @@ public final class MembershipOperators {
     return RaftConfig.builder().preVote(preVote).checkQuorum(checkQuorum);
   }
 
-  /** Nobody asks again, or for anything else, until the run is healed: the group is on its own. */
+  /**
+   * Stops all retries and new requests until the cluster is healed, so the group must finish
+   * pending changes unaided.
+   */
   public void goAway() {
     areGone = true;
     errands.forEach(OperatorRequest::givesUp);
   }
 
-  /** Whether any of them has ever asked for something. */
+  /** Returns whether any membership change has been requested in this run. */
   public boolean haveWorked() {
     return haveWorked;
   }
 
-  /** Whether nobody waits, and the membership stays as it is unless somebody asks. */
+  /** Returns whether no request, membership change or leadership transfer is in progress. */
   public boolean rest() {
     return errands.stream().allMatch(OperatorRequest::isEnded)
         && protocol.members().rests()
         && transfers.rest();
   }
 
-  /** Whether no leader may still do what it was asked for, either. */
+  /**
+   * Returns whether the operators are idle and no request with an unknown outcome can still take
+   * effect.
+   */
   public boolean areDone() {
     return alive().isEmpty() && rest();
   }
 
-  /** The newest membership that is committed; null while nobody may ask for another one. */
+  /** Returns the latest committed membership, or null if no new request is allowed now. */
   public MemberIncarnations.@Nullable Committed read() {
     List<MemberIncarnations.Committed> history = protocol.members().history();
     boolean isBusy = errands.stream().filter(errand -> !errand.isEnded()).count() >= MOST_AT_ONCE;
@@ -124,7 +132,10 @@ public final class MembershipOperators {
         : history.get(history.size() - 1);
   }
 
-  /** Whether that machine may get an empty disk: nothing names it, and nobody needs it. */
+  /**
+   * Returns whether a machine can be wiped and reused because no possible membership contains its
+   * node ID.
+   */
   public boolean isFree(int slot) {
     NodeId id = cluster.id(slot);
     return mayBeEmptied(slot)
@@ -132,7 +143,10 @@ public final class MembershipOperators {
             .allMatch(membership -> membership.member(id) == null);
   }
 
-  /** Whether its directory of now is needed by nobody, whatever an earlier one of its id is. */
+  /**
+   * Returns whether a machine's current replica is unneeded, even if an earlier incarnation is
+   * still a member.
+   */
   boolean mayBeEmptied(int slot) {
     Peer directory = protocol.foundings().directory(slot);
     boolean isNamed =
@@ -146,8 +160,8 @@ public final class MembershipOperators {
   }
 
   /**
-   * Whether a majority of the voters behind it is whole. What a wish without an index leads to is
-   * known only while it is the only one.
+   * Returns whether a majority of voters would be intact after the change. The result of a request
+   * without an expected membership index is predictable only if no other request runs concurrently.
    */
   public boolean mayAsk(RequestedMembershipChange wish) {
     boolean isUnknown =
@@ -159,13 +173,16 @@ public final class MembershipOperators {
         || (!isUnknown && ReferenceQuorum.agree(wish.plan(), voter -> isWhole(voter)));
   }
 
-  /** One whose snapshots were damaged may need a leader to have a state again. */
+  /**
+   * A voter with corrupt snapshots does not count as intact, because it may need a leader to
+   * restore its state.
+   */
   private boolean isWhole(Member voter) {
     return !protocol.budget().isLost(voter)
         && cluster.node(Names.slot(voter.id())).disk().counts().rotten == 0;
   }
 
-  /** An operator sets out, at this instant and in a turn of his own. */
+  /** Starts a request in a separate event at the current time. */
   public OperatorRequest ask(RequestedMembershipChange wish, Duration within) {
     OperatorRequest errand = new OperatorRequest(cluster, wish, within);
     haveWorked = true;
@@ -175,7 +192,9 @@ public final class MembershipOperators {
     return errand;
   }
 
-  /** The same for these changes of what is committed; null if nobody may ask for that now. */
+  /**
+   * Requests changes to the latest committed membership. Returns null if they are not allowed now.
+   */
   public @Nullable OperatorRequest ask(List<MemberChange> changes, Duration within) {
     MemberIncarnations.Committed read = read();
     RequestedMembershipChange wish =
@@ -186,7 +205,10 @@ public final class MembershipOperators {
     return wish != null && mayAsk(wish) ? ask(wish, within) : null;
   }
 
-  /** Somebody insists on a change that can be; null if the one that he thinks of does not fit. */
+  /**
+   * Requests a random valid change, retrying while nodes are not ready. Returns null if the drawn
+   * change is not applicable.
+   */
   public @Nullable OperatorRequest askAnything(Prng random) {
     MemberIncarnations.Committed read = read();
     List<MembershipChangeKind> kinds =

@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares each place where a node keeps its membership with the entries: its status, what its
- * listener was told last, and the addresses that its transport dials. All follow the last
- * membership in its log, whatever was overwritten before (§6).
+ * Checks that a node's status, its last listener notification and its transport's peer addresses
+ * all match the last membership in its log, even after entries were overwritten (Raft paper,
+ * section 6).
  */
 final class MembershipViewChecks {
   private final Cluster cluster;
@@ -31,7 +31,7 @@ final class MembershipViewChecks {
     this.simulation = cluster.simulation();
   }
 
-  /** Of a group at rest; {@code whole} are the slots of the nodes that are healed. */
+  /** Checks an idle group, given the slots of the healed nodes. */
   void require(List<Integer> whole) {
     Map<Integer, CompletableFuture<NodeStatus>> asked = new TreeMap<>();
     for (int slot : Stream.concat(whole.stream(), removed(whole).stream()).toList()) {
@@ -55,7 +55,7 @@ final class MembershipViewChecks {
         });
   }
 
-  /** Those that were removed, are whole, and know the address of a member that was healed. */
+  /** Returns the removed nodes that are healthy and know the address of a healed member. */
   private List<Integer> removed(List<Integer> whole) {
     Predicate<Member> tells = member -> whole.contains(Names.slot(member.id()));
     return cluster.nodes().stream()
@@ -82,9 +82,9 @@ final class MembershipViewChecks {
       throw simulation.failure(
           "REMOVED_IS_TOLD",
           cluster.id(slot)
-              + " was removed at "
+              + " was removed at index "
               + removedAt(slot)
-              + ", and says "
+              + " but reports "
               + status.removedAt());
     }
   }
@@ -95,7 +95,7 @@ final class MembershipViewChecks {
       return;
     }
     Map<NodeId, String> addresses = new TreeMap<>();
-    // of two directories of one id the one that comes
+    // If two incarnations share a node ID, expect the address of the joining one.
     inForce
         .members()
         .forEach(
@@ -105,8 +105,8 @@ final class MembershipViewChecks {
                     member.address(),
                     (first, next) -> member.role() == Role.LEARNER ? next : first));
     addresses.remove(cluster.id(slot));
-    requireSame(slot, "goes by", status.membership(), inForce);
-    requireSame(slot, "has told its listener", process.toldMembership(), inForce);
+    requireSame(slot, "reports", status.membership(), inForce);
+    requireSame(slot, "notified its listener of", process.toldMembership(), inForce);
     requireSame(slot, "dials", cluster.network().dialledBy(slot), addresses);
   }
 
@@ -114,7 +114,7 @@ final class MembershipViewChecks {
     if (!inForce.equals(found)) {
       throw simulation.failure(
           "MEMBERSHIP_IN_FORCE",
-          cluster.id(slot) + " " + how + " " + found + ", in force is " + inForce);
+          cluster.id(slot) + " " + how + " " + found + ", but its log implies " + inForce);
     }
   }
 }

@@ -4,7 +4,7 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare events of nodes and their machines. */
+/** Coverage points for node processes and their machines. */
 public enum NodeCoverage implements Mark {
   /** The leader's process was killed. */
   LEADER_CRASHED(FaultArea.NODE),
@@ -12,64 +12,64 @@ public enum NodeCoverage implements Mark {
   LEADER_LOST_POWER(FaultArea.NODE),
   /** The leader was paused. */
   LEADER_PAUSED(FaultArea.NODE),
-  /** A paused leader woke when another led. */
+  /** A paused leader resumed after a new leader was elected. */
   LEADER_PAUSED_PAST_ITS_TERM(FaultArea.NODE),
-  /** The leader was closed in order. */
+  /** The leader shut down gracefully. */
   LEADER_CLOSED(FaultArea.OPERATOR),
-  /** An operator was refused who wanted to add another directory under a member's id. */
+  /** Adding a different incarnation under a member's node ID was refused. */
   STRANGER_REFUSED(FaultArea.DISK, FaultArea.CALM),
-  /** A leader's clock stood while its process ran on. */
+  /** The leader's clock stopped while its process kept running. */
   LEADER_CLOCK_STOOD(FaultArea.NODE),
   /** A candidate was killed. */
   CANDIDATE_CRASHED(FaultArea.NODE),
-  /** So many were down that nobody could lead. */
+  /** Too few nodes were running to form a quorum. */
   QUORUM_DOWN(FaultArea.NODE),
-  /** All were down. */
+  /** All nodes were down at once. */
   ALL_DOWN(FaultArea.NODE),
-  /** A node was back within 100 ms. */
+  /** A node restarted within 100 ms. */
   STARTED_WITHIN_100_MS(FaultArea.NODE),
-  /** A node's first start came behind the others'. */
+  /** A node's first start was delayed. */
   STARTED_LATE(FaultArea.DISK),
-  /** A process died within a call to its disk. */
+  /** A process crashed during a disk operation. */
   DIED_IN_CALL(FaultArea.NODE),
-  /** A process died in its recovery. */
+  /** A process crashed during recovery. */
   DIED_IN_RECOVERY(FaultArea.NODE),
-  /** And again in the next one. */
+  /** A node crashed during two consecutive recoveries. */
   DIED_IN_SECOND_RECOVERY(FaultArea.NODE),
-  /** A node halted because of its disk. */
+  /** A node halted. */
   NODE_HALTED(FaultArea.DISK),
-  /** A start was refused by the disk. */
+  /** A node failed to start because of a disk error. */
   START_FAILED(FaultArea.DISK),
   /** The leader's disk stalled for an election timeout. */
   LEADER_STALLED(FaultArea.DISK),
-  /** It led no longer afterwards. */
+  /** A leader lost leadership while its disk was stalled. */
   LEADER_STEPPED_DOWN_STALLED(FaultArea.DISK),
   /** A follower's disk stalled for an election timeout. */
   FOLLOWER_STALLED(FaultArea.DISK),
-  /** Client and leader died within a second. */
+  /** A client and the leader crashed within one second of each other. */
   CLIENT_AND_LEADER_CRASHED(FaultArea.CLIENT, FaultArea.NODE),
   /** A run ended with everything healed. */
   HEALED_FULLY(),
-  /** A run ended with a core healed and the rest broken for good. */
+  /** A run ended with a quorum healed and the other nodes permanently broken. */
   HEALED_A_CORE(FaultArea.NODE, FaultArea.NETWORK),
-  /** At the end a node was left to talk, with a disk that stays full. */
+  /** A run ended with a reachable node whose disk stayed full. */
   LEFT_WITH_FULL_DISK(FaultArea.NODE, FaultArea.NETWORK),
-  /** Or with one that never completes a force again. */
+  /** A run ended with a reachable node whose fsyncs never completed. */
   LEFT_WITH_STALLED_DISK(FaultArea.NODE, FaultArea.NETWORK),
-  /** A damaged or foreign disk refused to start. */
+  /** A node refused to start from a corrupt disk or another node's disk. */
   DAMAGE_REFUSED(FaultArea.DISK),
-  /** A session expired, was closed or had to make room. */
+  /** A session expired, was closed or was evicted. */
   SESSION_ENDED(FaultArea.CLIENT),
   /** A node halted because its state machine threw. */
   HALTED_BY_FOREIGN_CODE(FaultArea.FOREIGN),
-  /** Between faults nothing was wrong for a while, and all nodes had settled. */
+  /** All nodes settled in a fault-free phase. */
   CALM(FaultArea.CALM),
-  /** A node that was closed, or had halted, was seen to be still. */
+  /** A closed or halted node was verified to have no tasks, timers or open files. */
   CLOSED_AND_STILL(),
-  /** A node dropped entries because of those that wait for it already. */
+  /** A node dropped incoming entries because its mailbox was full. */
   LIMIT_MAILBOX_BYTES(FaultArea.NODE, FaultArea.DISK);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
   private final List<FaultArea> needs;
 
   NodeCoverage(FaultArea... needs) {

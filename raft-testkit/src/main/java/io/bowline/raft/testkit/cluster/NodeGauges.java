@@ -9,7 +9,7 @@ import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Names;
 
-/** The figures of a node, for the checks; told at the moment at which it is so. */
+/** Forwards a node's metrics to the protocol checks as soon as they are reported. */
 public final class NodeGauges implements RaftMetrics, RaftMetrics.Sink {
   private final ProtocolChecks protocol;
   private final int slot;
@@ -31,7 +31,7 @@ public final class NodeGauges implements RaftMetrics, RaftMetrics.Sink {
     return group.equals(Names.GROUP) ? this : new Unheard();
   }
 
-  /** Of the neighbour, whose figures nobody checks. */
+  /** The second group's sink, which injects faults but ignores the values. */
   private final class Unheard implements Sink {
     @Override
     public void set(String name, long value) {
@@ -60,7 +60,7 @@ public final class NodeGauges implements RaftMetrics, RaftMetrics.Sink {
       return;
     }
     seen(name, value);
-    foreign.called(Seam.METRICS); // told all the same: the checks must not be blind
+    foreign.called(Seam.METRICS); // May throw, so the checks get the value first.
   }
 
   private void seen(String name, long value) {
@@ -73,7 +73,7 @@ public final class NodeGauges implements RaftMetrics, RaftMetrics.Sink {
       openSessions = value;
     } else if (name.equals("bowline.log.cache.bytes")) {
       cached = value;
-    } else if (name.equals("bowline.apply.index")) { // comes behind those of the same batch
+    } else if (name.equals("bowline.apply.index")) { // Reported last for each batch.
       protocol.applied(slot, value);
       protocol.sessions(slot, value, sessions);
       protocol.cached(slot, value, cached);

@@ -22,7 +22,10 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One life of a node on its machine: host, nodes and logs as they ship, over a simulated world. */
+/**
+ * One process on a node's machine, from start to exit. It runs the production host, node and
+ * storage code in a simulated environment.
+ */
 final class NodeProcess {
   private final Cluster cluster;
   private final SimulatedNode machine;
@@ -47,53 +50,53 @@ final class NodeProcess {
     return disk;
   }
 
-  /** The node of the first group once it has started. */
+  /** Returns the main group's node, or null before it has started. */
   @Nullable RaftNode<?, ?> node() {
     return groups.isEmpty() ? null : groups.get(0).node();
   }
 
-  /** The last index that its state machine has applied. */
+  /** Returns the index of the last command applied in the main group. */
   long lastApplied() {
     return groups.isEmpty() ? 0 : groups.get(0).lastApplied();
   }
 
-  /** The same of the group beside it. */
+  /** Returns the index of the last command applied in the second group. */
   long neighbourApplied() {
     return groups.size() < 2 ? 0 : groups.get(1).lastApplied();
   }
 
-  /** What the listener of the first group was told last. */
+  /** Returns the last membership reported to the main group's listener. */
   @Nullable Membership toldMembership() {
     return groups.isEmpty() ? null : groups.get(0).toldMembership();
   }
 
-  /** Its stages, timers and clock, once it has started. */
+  /** Returns the process's executors, timers and clock, or null before it has started. */
   @Nullable SimulatedEnvironment environment() {
     return environment;
   }
 
-  /** Asks the node of the first group, as long as it is calm. */
+  /** Starts the main group's workload for a fault-free phase. */
   void askInCalm() {
     if (!groups.isEmpty()) {
       groups.get(0).askInCalm();
     }
   }
 
-  /** The first group's log soon begins later; for a leader's. */
+  /** Writes and snapshots the main group so that a leader compacts its log. */
   void moveOn() {
     if (!groups.isEmpty()) {
       groups.get(0).moveOn();
     }
   }
 
-  /** The first group's embedder does so in a moment. */
+  /** Schedules an immediate lease read in the main group. */
   void readByLease() {
     if (!groups.isEmpty()) {
       groups.get(0).readByLease();
     }
   }
 
-  /** Whether it keeps to its bounds. */
+  /** Checks that the process stays within its resource limits. */
   void census(ResourceLimitChecks bounds) {
     if (environment != null && !life.isDead()) {
       boolean paused = environment.stands() || life.pausedUntil() > cluster.simulation().now();
@@ -103,7 +106,7 @@ final class NodeProcess {
     }
   }
 
-  /** Starts it, which recovers. */
+  /** Opens the host and its groups, recovering their state from disk. */
   void open(Membership initial, Prng random) throws RaftException {
     int slot = machine.slot();
     NodeSettings settings = machine.settings();
@@ -154,7 +157,7 @@ final class NodeProcess {
     groups.add(new ServedGroup<>(cluster, machine, life, service, on, place, initial, random));
   }
 
-  /** Closes its groups in order; completes when the last one is. */
+  /** Closes all groups gracefully. The future completes when the last one has closed. */
   CompletableFuture<@Nullable Void> close() {
     List<CompletableFuture<?>> closing = new ArrayList<>();
     for (ServedGroup<?, ?> group : groups) {
@@ -163,14 +166,14 @@ final class NodeProcess {
     return CompletableFuture.allOf(closing.toArray(new CompletableFuture<?>[0]));
   }
 
-  /** After its groups: the rest of it. */
+  /** Closes the host. Call this after its groups have closed. */
   void closeHost() {
     if (host != null) {
       host.close();
     }
   }
 
-  /** Nothing of it may go on any more: no task waits, no timer is armed, no file is open. */
+  /** Checks that the closed process has no tasks, timers, open files or pending calls. */
   void requireStill() {
     SimulatedEnvironment world = environment;
     if (world == null) {
@@ -183,7 +186,7 @@ final class NodeProcess {
               "CLOSED_IS_STILL",
               String.format(
                   Locale.ROOT,
-                  "%s was closed and has %d timers, %d tasks and %d open files",
+                  "%s is closed but still has %d timers, %d tasks and %d open files",
                   cluster.id(machine.slot()),
                   world.timers(),
                   world.tasks(),

@@ -4,27 +4,27 @@ import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.simulation.Prng;
 
 /**
- * One machine and how its node is configured.
+ * The simulated hardware and Raft configuration of one node.
  *
- * @param heartbeatNanos between heartbeats
- * @param electionTimeoutNanos t: drawn from [t, 2t) by the node
- * @param maxBatchBytes of entries in one message
- * @param maxInflightBytes sent to one peer and not answered
- * @param maxInflightMessages likewise
- * @param segmentBytes of one log file
- * @param blockAlignment of its blocks
- * @param tailCacheBytes of entries kept in memory
- * @param wholePages its disk writes 4096 bytes whole or not at all
- * @param clockPartsPerMillion how much too fast its clock runs
- * @param forceNanos how long a force takes in the mean
- * @param stageNanos how long a stage's turn is late in the mean, when it is
- * @param applyNanos how long the state machine takes for a batch in the mean
- * @param embedderNanos between two proposals of the embedder on this node itself; 0 for none
- * @param maxUncommittedBytes of calls taken and not yet applied or answered
- * @param maxPendingProposals proposals taken and not yet applied
- * @param maxMailboxItems proposals and reads that wait for the raft stage
- * @param maxWaitingReads reads that wait for a round
- * @param snapshotLogBytes of log between two snapshots
+ * @param heartbeatNanos heartbeat interval
+ * @param electionTimeoutNanos base election timeout t; the node draws from [t, 2t)
+ * @param maxBatchBytes maximum size of the entries in one message
+ * @param maxInflightBytes maximum unacknowledged bytes per peer
+ * @param maxInflightMessages maximum unacknowledged messages per peer
+ * @param segmentBytes size of a log segment
+ * @param blockAlignment alignment of log blocks, in bytes
+ * @param tailCacheBytes size of the in-memory entry cache
+ * @param wholePages whether the disk writes 4096-byte pages atomically
+ * @param clockPartsPerMillion clock drift; positive is fast
+ * @param forceNanos mean fsync time
+ * @param stageNanos mean scheduling delay of a delayed task
+ * @param applyNanos mean time to apply a batch
+ * @param embedderNanos mean interval between direct calls to this node, or 0 for none
+ * @param maxUncommittedBytes maximum size of accepted calls not yet applied or answered
+ * @param maxPendingProposals maximum number of accepted proposals not yet applied
+ * @param maxMailboxItems maximum number of proposals and reads queued for the Raft stage
+ * @param maxWaitingReads maximum number of reads awaiting leadership confirmation
+ * @param snapshotLogBytes log growth between snapshots
  */
 public record NodeSettings(
     long heartbeatNanos,
@@ -47,9 +47,9 @@ public record NodeSettings(
     int maxWaitingReads,
     long snapshotLogBytes) {
   private static final long MILLI = 1_000_000;
-  private static final long LEAST_BATCH = 4 << 10; // a short tail takes several messages
+  private static final long LEAST_BATCH = 4 << 10; // Even a short catch-up needs several messages.
   private static final long LEAST_SEGMENT = 64 << 10;
-  private static final long LEAST_LOG = 4 << 10; // so that most runs compact
+  private static final long LEAST_LOG = 4 << 10; // Small, so that most runs compact.
   private static final long MOST_LOG = 256 << 10;
   private static final long MANY_BYTES = 64 << 20;
   private static final int MANY = 1 << 16;
@@ -108,12 +108,15 @@ public record NodeSettings(
         snapshotLogBytes);
   }
 
-  /** Of entries that it takes from a leader at once; what is more it drops, and hears again. */
+  /**
+   * Returns how many bytes of incoming entries the node buffers. It drops any excess, which the
+   * leader resends.
+   */
   long mostReceivedBytes() {
     return Math.max(maxUncommittedBytes, 2 * maxInflightBytes);
   }
 
-  /** What the checks hold the node to. */
+  /** Returns the limits that the checks enforce for this node. */
   public ConfiguredNodeLimits bounds() {
     return new ConfiguredNodeLimits(
         heartbeatNanos,
@@ -127,9 +130,9 @@ public record NodeSettings(
   }
 
   /**
-   * By the seed.
+   * Draws random settings.
    *
-   * @param commandBytes no command is larger: so much has room at every node
+   * @param commandBytes the size of the largest command, which every node must accept
    */
   static NodeSettings draw(Prng random, int commandBytes) {
     long heartbeat = random.nextLong(50, 150) * MILLI;
@@ -157,12 +160,12 @@ public record NodeSettings(
         random.split("snapshots " + batch).logUniform(LEAST_LOG, MOST_LOG));
   }
 
-  /** So few on one node of four that callers are refused. */
+  /** Draws a count limit that, on one node in four, is low enough to cause refusals. */
   private static int few(Prng random) {
     return random.nextInt(4) == 0 ? (int) random.logUniform(1, 32) : MANY;
   }
 
-  /** Likewise so little room. */
+  /** Draws a byte limit that, on one node in four, is low enough to cause refusals. */
   private static long fewBytes(Prng random, int commandBytes) {
     return random.nextInt(4) == 0
         ? Math.max(commandBytes, random.logUniform(1 << 10, 32 << 10))

@@ -6,14 +6,14 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * How one process ends in order: closed by its operator, or halted and then closed by the program
- * that embeds it. It must be closed in time, and be still a while before its process goes.
+ * Shuts a process down gracefully, on an operator's request or after its node has halted. Checks
+ * that closing finishes in time and releases all resources before the process exits.
  */
 final class NodeShutdown {
-  /** What was handed over when it was closed has had its turn by then. */
+  /** Time for tasks submitted during the close to finish. */
   private static final long STILL_NANOS = 300_000_000L;
 
-  /** A log that a machine can write is closed by then. */
+  /** Time allowed for closing when the disk is working. */
   private static final long CLOSE_NANOS = 10_000_000_000L;
 
   private final Simulation simulation;
@@ -24,9 +24,9 @@ final class NodeShutdown {
   private boolean over;
 
   /**
-   * An end that begins now.
+   * Prepares a shutdown.
    *
-   * @param afterwards lets the process go
+   * @param afterwards ends the process once the checks have passed
    */
   NodeShutdown(
       Simulation simulation, SimulatedNode machine, NodeProcess process, Runnable afterwards) {
@@ -47,7 +47,7 @@ final class NodeShutdown {
                           simulation.world(
                               simulation.now(), machine.slot(), "closed", this::closed));
         });
-    later(CLOSE_NANOS, "is it closed?", this::requireClosed);
+    later(CLOSE_NANOS, "close deadline", this::requireClosed);
   }
 
   private void later(long nanos, String what, Runnable then) {
@@ -66,23 +66,23 @@ final class NodeShutdown {
     if (!over && !process.life().isDead()) {
       closed = true;
       simulation.run(process::closeHost);
-      later(STILL_NANOS, "is it still?", this::requireStill);
+      later(STILL_NANOS, "check resources released", this::requireStill);
     }
   }
 
-  /** Whatever keeps its threads from going on is not its own fault. */
+  /** Returns whether an injected fault is delaying the process, which extends its deadlines. */
   private boolean isHeldUp() {
     SimulatedEnvironment world = process.environment();
     long lately = simulation.now() - STILL_NANOS;
     return machine.standstill().isStalled()
         || process.life().pausedUntil() > lately
-        || machine.clock().standsUntil() > lately // no timer comes while its clock stands
+        || machine.clock().standsUntil() > lately // Timers do not fire while the clock is stopped.
         || (world != null && world.stands());
   }
 
   private void requireStill() {
     if (isHeldUp()) {
-      later(STILL_NANOS, "is it still?", this::requireStill);
+      later(STILL_NANOS, "check resources released", this::requireStill);
       return;
     }
     process.requireStill();
@@ -95,7 +95,7 @@ final class NodeShutdown {
       return;
     }
     if (isHeldUp()) {
-      later(CLOSE_NANOS, "is it closed?", this::requireClosed);
+      later(CLOSE_NANOS, "close deadline", this::requireClosed);
       return;
     }
     RaftNode<?, ?> node = process.node();
@@ -103,8 +103,8 @@ final class NodeShutdown {
         "CLOSES_IN_TIME",
         String.format(
             Locale.ROOT,
-            "n%d is not closed after 10 s: %s",
+            "n%d did not close within 10 s: %s",
             machine.slot() + 1,
-            node == null ? "it has no group" : node.unclosed()));
+            node == null ? "no group is open" : node.unclosed()));
   }
 }

@@ -17,7 +17,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * A replica with snapshots; each begins with the index that it stands for, and the state's hash.
+ * An observed state machine that supports snapshots. It prefixes each snapshot with its index and
+ * state hash, so that a restore can be verified.
  */
 class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implements Snapshottable {
   private final ServiceRunContext<C, R> service;
@@ -52,7 +53,7 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
 
   @Override
   public void restore(InputStream from) throws Exception {
-    foreign.appliesFrom(); // what is thrown here ends the node
+    foreign.appliesFrom(); // An exception during a restore halts the node.
     try {
       foreign.called(Seam.RESTORE);
       DataInputStream in = new DataInputStream(from);
@@ -70,14 +71,19 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
       if (replica.stateHash() != hash) {
         throw service
             .simulation()
-            .failure("SNAPSHOT_IS_STATE", "n" + (slot + 1) + " restored another state at " + index);
+            .failure(
+                "SNAPSHOT_IS_STATE",
+                "n"
+                    + (slot + 1)
+                    + " restored a state that differs from the snapshot at index "
+                    + index);
       }
     } finally {
       foreign.appliesNoMore();
     }
   }
 
-  /** The state at one index. */
+  /** A snapshot with the index and state hash at which it was taken. */
   private final class Written implements StateSnapshot {
     private final StateSnapshot snapshot;
     private final long index;

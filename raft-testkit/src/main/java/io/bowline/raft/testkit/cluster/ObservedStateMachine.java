@@ -14,7 +14,10 @@ import io.bowline.raft.testkit.simulation.ProcessDied;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A replica on one node in one life; the ghost outside is told of each command and its reply. */
+/**
+ * Wraps the application's state machine in one process. It reports each command and reply to the
+ * reference log, checks invariants and injects user-code faults.
+ */
 class ObservedStateMachine<C, R> implements StateMachine<C, R> {
   private final ServiceRunContext<C, R> service;
   private final Cluster cluster;
@@ -51,12 +54,12 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
         : new ObservedStateMachine<>(cluster, service, slot, replica, foreign);
   }
 
-  /** It has the state of a snapshot now. */
+  /** Records that the state was restored to {@code index}. */
   void restored(long index) {
     lastIndex = index;
   }
 
-  /** The index of the last command that it replied to. */
+  /** Returns the index of the last applied command. */
   long lastIndex() {
     return lastIndex;
   }
@@ -96,7 +99,7 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
     }
   }
 
-  /** A batch whose replies are heard. */
+  /** A batch that reports each reply to the checks. */
   private final class Watched implements CommittedBatch<C, R> {
     private final CommittedBatch<C, R> batch;
     private @Nullable C command;
@@ -148,7 +151,8 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
       C applied = command == null ? command() : command;
       long index = batch.index();
       if (index <= lastIndex) {
-        throw new IllegalStateException("index " + index + " comes behind " + lastIndex);
+        throw new IllegalStateException(
+            "index " + index + " was applied out of order, after " + lastIndex);
       }
       lastIndex = index;
       ReferenceLog.Applied entry =

@@ -19,13 +19,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One wish of an operator. He asks whoever leads, and asks again with the index that was read until
- * he knows what has become of it, whatever becomes of the leaders that he has asked.
+ * One membership change requested by a simulated operator. The request goes to the current leader
+ * and is retried with the same expected membership index, across leader changes, until its outcome
+ * is known.
  */
 public final class OperatorRequest {
   private static final long PAUSE_NANOS = 150_000_000L;
 
-  /** Beyond its own time a wish may wait for the commit of an entry, or for its leader's end. */
+  /**
+   * Election timeouts allowed beyond the request's own timeout, for an entry to commit or the
+   * leader to step down.
+   */
   private static final int TIMEOUTS = 4;
 
   private static final Set<Reason> ELSEWHERE_OR_LATER =
@@ -47,10 +51,13 @@ public final class OperatorRequest {
 
   private long notBefore;
 
-  /** The newest term in which a leader may have appended something of which nobody has heard. */
+  /**
+   * The latest term in which an attempt with an unknown outcome may have appended an entry; 0 if
+   * none.
+   */
   private long uncertainTerm;
 
-  /** A call at one life of a node, and since when nothing has held that node up. */
+  /** One attempt on one process, with the time since which no fault has delayed that process. */
   private static final class Call {
     final SimulatedNode machine;
     final Life life;
@@ -70,29 +77,29 @@ public final class OperatorRequest {
     this.within = within;
   }
 
-  /** It is told how it has ended, in a turn of the world. */
+  /** Adds a callback for the final outcome. It runs in a simulator event, outside any node. */
   public OperatorRequest then(Consumer<MembershipOutcome> next) {
     then = then.andThen(next);
     return this;
   }
 
-  /** He also asks again when a node was not ready in time. */
+  /** Enables retries when nodes are unreachable or have not caught up. */
   public OperatorRequest insist() {
     insists = true;
     return this;
   }
 
-  /** He goes away when he has asked once, whatever becomes of it. */
+  /** Disables retries, whatever the outcome of the attempt. */
   public void givesUp() {
     asksOnce = true;
   }
 
-  /** He asks only after so long. */
+  /** Delays the next attempt by {@code nanos}. */
   public void waitFor(long nanos) {
     notBefore = simulation.now() + nanos;
   }
 
-  /** He asks now, and never again. */
+  /** Makes one attempt now, without retries. */
   public void askOnce() {
     asksOnce = true;
     ask();
@@ -102,7 +109,10 @@ public final class OperatorRequest {
     return wish;
   }
 
-  /** How it has ended; null while it has not, or if the only node that was asked has died. */
+  /**
+   * Returns the final outcome, or null if it is pending or the node crashed and retries are
+   * disabled.
+   */
   public @Nullable MembershipOutcome outcome() {
     return outcome;
   }
@@ -111,7 +121,7 @@ public final class OperatorRequest {
     return ended;
   }
 
-  /** Whether some leader may still do it. */
+  /** Returns whether the change can still take effect. */
   boolean mayHappen() {
     return !ended || (uncertainTerm > 0 && uncertainTerm >= cluster.protocol().committedTerm());
   }
@@ -172,7 +182,7 @@ public final class OperatorRequest {
     call = mine;
 
     wish.askOf(leader);
-    trace(leader, "is asked for " + wish);
+    trace(leader, "operator requests " + wish);
     simulation.run(
         () -> {
           CompletableFuture<?> unused =
@@ -183,7 +193,7 @@ public final class OperatorRequest {
                           simulation.world(
                               simulation.now(),
                               leader,
-                              "operator hears",
+                              "operator receives outcome",
                               () -> told(mine, told, thrown));
                         }
                       });
@@ -204,9 +214,9 @@ public final class OperatorRequest {
 
   private void told(Call mine, @Nullable MembershipOutcome told, @Nullable Throwable thrown) {
     if (told == null) {
-      throw simulation.failure("THREE_OUTCOMES", wish + " has ended with " + thrown);
+      throw simulation.failure("THREE_OUTCOMES", wish + " completed exceptionally: " + thrown);
     }
-    trace(mine.machine.slot(), "answers " + told);
+    trace(mine.machine.slot(), "membership change outcome: " + told);
     cluster.operators().checks().told(wish, told);
     if (call != mine) {
       return;
@@ -235,7 +245,10 @@ public final class OperatorRequest {
         || (insists && NOT_YET.contains(no.reason()));
   }
 
-  /** A directory that has answered a moment ago is believed to be there. */
+  /**
+   * Returns whether the replica being replaced is gone. The leader may briefly believe otherwise,
+   * because the replica answered recently.
+   */
   private boolean replacesWhatIsGone() {
     return wish.base().members().stream()
         .anyMatch(old -> wish.adds(old.id()) && !cluster.protocol().foundings().isThere(old));

@@ -5,7 +5,7 @@ import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.Simulation;
 
-/** For how long a machine's process gets no turn, and its disk completes no force. */
+/** Injects and tracks the process pauses and disk stalls of one machine. */
 final class PauseDurations {
   private final Cluster cluster;
   private final Simulation simulation;
@@ -24,18 +24,18 @@ final class PauseDurations {
     return pausedUntil;
   }
 
-  /** Whether process, disk or clock stand still. */
+  /** Returns whether the process is paused, the clock is stopped or the disk is stalled. */
   boolean isOn() {
     long now = simulation.now();
     return pausedUntil > now || machine.clock().standsUntil() > now || isStalled();
   }
 
-  /** Whether its disk completes no force now. */
+  /** Returns whether fsyncs are currently stalled. */
   boolean isStalled() {
     return timing.isStalledAt(simulation.now());
   }
 
-  /** Its process gets no turn for so long; its clock goes on. */
+  /** Pauses the process for {@code nanos} while its clock keeps running. */
   void pause(long nanos) {
     Life life = machine.life();
     if (life == null) {
@@ -53,7 +53,7 @@ final class PauseDurations {
     simulation.world(pausedUntil, slot, "resumes", () -> resumed(led, term));
   }
 
-  /** A process starts: the machine runs, and so does its clock. */
+  /** Ends any pause and resumes the clock because a new process is starting. */
   void started() {
     if (simulation.now() < pausedUntil) {
       pausedUntil = simulation.now();
@@ -67,7 +67,7 @@ final class PauseDurations {
     simulation.marks().hitIf(over, NodeCoverage.LEADER_PAUSED_PAST_ITS_TERM);
   }
 
-  /** Its disk completes no force for so long. */
+  /** Stalls fsyncs for {@code nanos}. */
   void stall(long nanos) {
     boolean led = machine.leads();
     long patience = machine.settings().electionTimeoutNanos();
@@ -85,7 +85,7 @@ final class PauseDurations {
     timing.stallUntil(simulation.now() + nanos);
   }
 
-  /** From now on its disk has no room, or completes no force; all else of it is whole. */
+  /** Heals the machine except for its disk, which stays full or stalled permanently. */
   void talksOn(boolean isFull) {
     machine.heal();
     Marks marks = simulation.marks();
@@ -97,7 +97,7 @@ final class PauseDurations {
     }
   }
 
-  /** Its disk is as fast as it was. */
+  /** Called when faults are cleared. A stall that has already begun still runs to its end. */
   void end() {
     timing.stallUntil(0);
   }

@@ -2,7 +2,10 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.testkit.checks.ProtocolChecks;
 
-/** The state of the node that a machine reads from, as far as it excuses a slow read in calm. */
+/**
+ * Determines whether the state of a caller's preferred read node justifies a slow read in a
+ * fault-free phase.
+ */
 final class PreferredReadNodeState {
   private final Cluster cluster;
 
@@ -11,7 +14,8 @@ final class PreferredReadNodeState {
   }
 
   /**
-   * A node that is added in calm catches up first; a client may have to give its nearest one up.
+   * Returns whether the preferred node is excluded from the phase. It may still be catching up, or
+   * the client may have to switch nodes.
    */
   boolean asksAnOutsider(int slot) {
     int node = nearest(slot);
@@ -19,8 +23,8 @@ final class PreferredReadNodeState {
   }
 
   /**
-   * Of the entries that are committed and that the node has not applied. The others commit without
-   * it, so their calls have ended; and yet the read waits for them.
+   * Returns the size of the committed entries that the preferred node has not applied. A read waits
+   * for them even though their calls have completed.
    */
   long lagBytes(int slot) {
     int node = nearest(slot);
@@ -33,7 +37,7 @@ final class PreferredReadNodeState {
         .bytesBetween(protocol.node(node).hints().applied(), protocol.commitIndex());
   }
 
-  /** Negative if it reads from whoever leads. */
+  /** Returns the preferred node's slot, or a negative value if the caller reads from the leader. */
   private int nearest(int slot) {
     return slot < cluster.size() ? slot : cluster.clients().get(slot - cluster.size()).nearest();
   }

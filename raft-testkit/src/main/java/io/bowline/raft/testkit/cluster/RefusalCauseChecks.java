@@ -11,15 +11,14 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Arrays;
 
 /**
- * Says of each call, also while faults strike, whether they explain that it was refused: a leader
- * that comes or goes, a path to it that is not whole, a caller that stands still, a bound that is
- * reached.
+ * Decides, throughout a run, whether a failed call has a legitimate cause: a leader change, a
+ * network fault, a paused caller or overload. Unexplained failures go to {@link StarvationChecks}.
  */
 final class RefusalCauseChecks {
-  /** Where more is lost, many calls in a row may be. */
+  /** Above this loss rate, many consecutive calls can fail by chance. */
   private static final double MOST_LOSS = 0.1;
 
-  /** A question and its answer hardly ever take longer than so many mean delays. */
+  /** A round trip rarely exceeds this multiple of the mean network delay. */
   private static final int DELAYS = 12;
 
   private final Cluster cluster;
@@ -48,12 +47,12 @@ final class RefusalCauseChecks {
     return settings.clients().get(slot - settings.nodes().size());
   }
 
-  /** That caller is told that a bound is reached, and rests. */
+  /** Records that a caller is backing off after an overload refusal. */
   void overloaded(int slot) {
     refusals.explained(slot);
   }
 
-  /** A call that was asked then has ended. */
+  /** Records the outcome of a call. */
   void ended(int slot, boolean query, long askedAt, Outcome<?> outcome) {
     look();
     if (outcome instanceof Outcome.Committed) {
@@ -67,7 +66,7 @@ final class RefusalCauseChecks {
     }
   }
 
-  /** Calls end so often that nothing that lasts is missed between two of them. */
+  /** Samples the active faults. Calls complete often enough that no lasting fault is missed. */
   private void look() {
     int leads = cluster.leaderSlot();
     long newest = simulation.marks().newestTerm;
@@ -78,7 +77,8 @@ final class RefusalCauseChecks {
         !isSame
             || cluster.network().rates().loss > MOST_LOSS
             || cluster.node(leads).foreign().misbehaves()
-            // it repeats no round that was lost, and serves others by its lease
+            // With a stopped clock, the leader does not retry a lost read round but still serves
+            // lease reads.
             || cluster.node(leads).clock().standsUntil() > simulation.now();
     for (int slot = 0; slot < callers; slot++) {
       if (isWrong || isHindered(slot)) {
@@ -87,7 +87,7 @@ final class RefusalCauseChecks {
     }
   }
 
-  /** A node that does not lead may refuse. */
+  /** Returns whether this caller's calls may fail, as direct calls to a follower always may. */
   private boolean isHindered(int slot) {
     if (slot < settings.nodes().size()) {
       return slot != leader;

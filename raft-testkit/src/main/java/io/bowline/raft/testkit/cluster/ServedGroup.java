@@ -22,9 +22,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One group as a process serves it: the node that ships, its state machine, and who embeds it. */
+/**
+ * One group in one process: the production node, its state machine and the workloads that call it
+ * directly.
+ */
 public final class ServedGroup<C, R> {
-  /** Each of its embedder's calls has ended by then. */
+  /** The timeout of direct calls to the node. */
   public static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
   private static final long MOST_COMMAND_BYTES = 4 << 20;
@@ -45,7 +48,7 @@ public final class ServedGroup<C, R> {
   private boolean halted;
   private @Nullable Membership toldMembership;
 
-  /** Opens it, which recovers. */
+  /** Opens the group, recovering its state from disk. */
   ServedGroup(
       Cluster cluster,
       SimulatedNode machine,
@@ -104,10 +107,7 @@ public final class ServedGroup<C, R> {
     calmCaller.calmBegins();
   }
 
-  /**
-   * Writes a part of a log file, and takes a snapshot: soon the log begins behind what is in it
-   * now.
-   */
+  /** Writes a few large commands and takes a snapshot, so that the log is soon compacted. */
   void moveOn() {
     if (halted) {
       return;
@@ -119,18 +119,18 @@ public final class ServedGroup<C, R> {
     embedder.moveOn(FEW, room < 8 * MOST_MOVED_BYTES ? 0 : MOST_MOVED_BYTES / FEW);
   }
 
-  /** The last index that its state machine has applied. */
+  /** Returns the index of the last applied command. */
   long lastApplied() {
     return applied.lastIndex();
   }
 
-  /** Closes it in order; nobody asks it any more. */
+  /** Stops the local workload and closes the node gracefully. */
   CompletableFuture<@Nullable Void> close() {
     embedder.end();
     return node.closeAsync();
   }
 
-  /** It is closed: nobody waits for it any more. */
+  /** Checks that every call to the closed node has completed. */
   void requireAllTold() {
     service.history().requireAllTold(machine.slot());
   }
@@ -152,7 +152,7 @@ public final class ServedGroup<C, R> {
         .build();
   }
 
-  /** Hears the node's events; foreign code, which may throw when it has listened. */
+  /** Forwards node events to the checks, then throws if a listener fault is being injected. */
   private final class Watch implements RaftListener {
     @Override
     public void leadershipGained(long term) {

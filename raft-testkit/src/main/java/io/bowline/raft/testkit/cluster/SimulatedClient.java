@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One machine that runs the client as it ships, and asks it for something now and then. */
+/** A machine that runs the production client and makes calls at random intervals. */
 public final class SimulatedClient<C, R> {
   private final Cluster cluster;
   private final ServiceRunContext<C, R> service;
@@ -36,7 +36,7 @@ public final class SimulatedClient<C, R> {
   private int inFlight;
   private int nearest = -1;
 
-  /** The last call that ended was refused for want of room. */
+  /** Whether the last completed call was refused as overloaded. */
   private boolean isFull;
 
   SimulatedClient(
@@ -55,27 +55,30 @@ public final class SimulatedClient<C, R> {
     return slot;
   }
 
-  /** What runs there; {@code null} before its first start. */
+  /** Returns the client, or null before the first start. */
   public @Nullable RaftClient<C, R> client() {
     return client;
   }
 
-  /** The process that runs there, or ran last; {@code null} before its first start. */
+  /** Returns the current or most recent process, or null before the first start. */
   public @Nullable Life life() {
     return life;
   }
 
-  /** The slot of the node that it asks for reads that need no leader; negative if it has none. */
+  /**
+   * Returns the slot of the preferred node for follower reads, or a negative value if there is
+   * none.
+   */
   int nearest() {
     return nearest;
   }
 
-  /** How many processes it has had: each opens a session of its own. */
+  /** Returns the number of processes started so far. Each opens its own session. */
   int lives() {
     return lives;
   }
 
-  /** Starts a process, with a session of its own, unless one runs. */
+  /** Starts a new client process unless one is running. */
   public void start() {
     if (life != null && !life.isDead()) {
       return;
@@ -110,7 +113,7 @@ public final class SimulatedClient<C, R> {
     askLater(fresh);
   }
 
-  /** The process is gone; what it had asked for may happen or not. */
+  /** Kills the process. Its outstanding calls may or may not take effect. */
   public void crash() {
     if (life != null) {
       life.end();
@@ -119,7 +122,7 @@ public final class SimulatedClient<C, R> {
     }
   }
 
-  /** It gets no turn for so long. */
+  /** Pauses the process for {@code nanos}. */
   public void pause(long nanos) {
     if (life != null) {
       life.pauseUntil(simulation.now() + nanos);
@@ -170,7 +173,8 @@ public final class SimulatedClient<C, R> {
                     outcome instanceof Outcome.NotCommitted<R> not
                         && not.refusal() instanceof Refusal.Overloaded;
                 history.returned(call, outcome, thrown);
-                // one that is refused for want of room has ended before it returns
+                // An overload refusal can complete synchronously, so calling again here would
+                // recurse.
                 if (!isFull && random.chance(settings.inCallbacks())) {
                   askInCallback(mine);
                 }
@@ -178,7 +182,10 @@ public final class SimulatedClient<C, R> {
             });
   }
 
-  /** A future would keep to itself what the application throws when it is asked for a question. */
+  /**
+   * Makes a call from a callback. An exception from the workload generator is rethrown in a
+   * separate event, because the future would swallow it.
+   */
   private void askInCallback(Life mine) {
     try {
       ask(mine);
@@ -186,7 +193,7 @@ public final class SimulatedClient<C, R> {
       simulation.world(
           simulation.now(),
           slot,
-          "has thrown",
+          "rethrow workload exception",
           () -> {
             throw thrown;
           });

@@ -17,8 +17,8 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
 /**
- * The world of one process in one of its lives: a clock that drifts, timers that fire late, and a
- * queue for each stage.
+ * The runtime environment of one simulated process: a drifting clock, timers that fire slightly
+ * late, and an executor per stage.
  */
 public final class SimulatedEnvironment implements NodeEnvironment {
   private final Simulation simulation;
@@ -33,7 +33,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   private int timers;
   private final Map<Stage, StageExecutor> stages = new EnumMap<>(Stage.class);
 
-  /** One whose callbacks all behave, and each of whose stages is one thread. */
+  /** Creates an environment with one simulated thread per stage and no user-code faults. */
   public SimulatedEnvironment(
       Simulation simulation,
       Life life,
@@ -55,10 +55,10 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   }
 
   /**
-   * The world of that life.
+   * Creates the environment of a process.
    *
-   * @param threads of each stage
-   * @param foreign whose executor of callbacks it has
+   * @param threads the number of simulated threads per stage
+   * @param foreign injects faults into the callback executor
    */
   public SimulatedEnvironment(
       Simulation simulation,
@@ -102,19 +102,19 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   @Override
   public Runnable schedule(long deadlineNanos, Runnable task) {
     long time = clock.trueTimeOf(deadlineNanos, simulation.now());
-    // no operating system wakes a thread on the nanosecond
+    // Real timers never fire exactly on time.
     Timer timer = new Timer(deadlineNanos, task);
     timers++;
     simulation.at(time + lateness.exponential(50_000), timer);
     return timer::end;
   }
 
-  /** How many timers have neither fired nor been cancelled. */
+  /** Returns the number of timers that have neither fired nor been cancelled. */
   public int timers() {
     return timers;
   }
 
-  /** How many tasks wait, in all stages. */
+  /** Returns the number of pending tasks across all stages. */
   public int tasks() {
     int all = spare.waiting();
     for (StageExecutor stage : stages.values()) {
@@ -123,12 +123,12 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     return all;
   }
 
-  /** Foreign code comes back. */
+  /** Unblocks all tasks that a fault has blocked. */
   void release() {
     stages.values().forEach(StageExecutor::release);
   }
 
-  /** Whether some task stands in foreign code, or in a read or write that is slow. */
+  /** Returns whether a task is, or is about to be, blocked in user code or slow I/O. */
   public boolean stands() {
     return stage(Stage.APPLY).stands()
         || stage(Stage.CALLBACK).stands()
@@ -136,7 +136,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
         || stage(Stage.STATE).stands();
   }
 
-  /** How many tasks wait for the stage for which most do. */
+  /** Returns the length of the longest stage queue. */
   int waiting() {
     int most = 0;
     for (StageExecutor stage : stages.values()) {
@@ -150,13 +150,13 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     return stage == Stage.CALLBACK ? callbacks : stage(stage);
   }
 
-  /** What runs callbacks while those of the stage wait for one another, or are refused. */
+  /** Returns the fallback executor, used when the callback stage is blocked or rejects a task. */
   @Override
   public Executor spareCallbacks() {
     return spare;
   }
 
-  /** The executor of a stage, for the fault that lets it stand. */
+  /** Returns a stage's executor, so that a fault can block it. */
   public StageExecutor stage(Stage stage) {
     StageExecutor executor = stages.get(stage);
     if (executor == null) {
@@ -180,7 +180,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     return random.split("for " + purpose);
   }
 
-  /** The same world for a client, which has no disk and one executor. */
+  /** Adapts this environment for a client, which has one executor and no disk. */
   ClientEnvironment forClient() {
     Prng jitter = random.split("client");
     return new ClientEnvironment() {
@@ -218,7 +218,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
       this.task = task;
     }
 
-    /** It has fired, or never will. */
+    /** Marks the timer as fired or cancelled. */
     void end() {
       timers -= ended ? 0 : 1;
       ended = true;
@@ -227,7 +227,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
 
     @Override
     public void happen() {
-      if (nanoTime() - deadline < 0) { // the clock was slowed down or stood still meanwhile
+      if (nanoTime() - deadline < 0) { // The clock slowed or stopped after scheduling.
         simulation.at(clock.trueTimeOf(deadline, simulation.now()), this);
         return;
       }

@@ -19,7 +19,19 @@ import io.bowline.raft.testkit.simulation.Thrown;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One machine with a disk and a clock, and the node that runs on it, life after life. */
+/**
+ * A machine whose disk and clock outlive the successive node processes that run on it.
+ *
+ * <p>It enforces these checks:
+ *
+ * <ul>
+ *   <li>{@code RECOVERY}: the node starts from whatever a crash or power cut left on disk.
+ *   <li>{@code CLONE_ACCEPTED}: the node refuses to start from another node's disk.
+ *   <li>{@code NODE_RUNS}: the node halts only for a disk fault, a state machine exception or lack
+ *       of memory.
+ *   <li>{@code HALT_SAYS_WHY}: a halt caused by user code names the exception.
+ * </ul>
+ */
 public final class SimulatedNode {
   private final Cluster cluster;
   private final Simulation simulation;
@@ -98,7 +110,7 @@ public final class SimulatedNode {
     return checks;
   }
 
-  /** The code on it that is not the library's. */
+  /** Returns the fault injector for user code on this machine. */
   ForeignCode foreign() {
     return foreignCode;
   }
@@ -107,27 +119,31 @@ public final class SimulatedNode {
     return options;
   }
 
-  /** The life that runs, if one does. */
+  /** Returns the running process, or null if the node is down. */
   public @Nullable Life life() {
     return isUp() && process != null ? process.life() : null;
   }
 
-  /** The node as it runs now, for tests that ask it themselves. */
+  /** Returns the main group's node, or null if it is down. */
   public @Nullable RaftNode<?, ?> node() {
     return isUp() && process != null ? process.node() : null;
   }
 
-  /** The last index that its state machine has applied in this life; 0 if it is down. */
+  /** Returns the index of the last command applied in the main group, or 0 if the node is down. */
   public long lastApplied() {
     return isUp() && process != null ? process.lastApplied() : 0;
   }
 
-  /** The same of the group beside it. */
+  /**
+   * Returns the index of the last command applied in the second group, or 0 if the node is down.
+   */
   public long neighbourApplied() {
     return isUp() && process != null ? process.neighbourApplied() : 0;
   }
 
-  /** Starts a process unless one runs. */
+  /**
+   * Starts a process unless one is running. During a shutdown, the start is deferred until it ends.
+   */
   public void start() {
     startsAgain = ending != null;
     if (isUp() || !script.starts()) {
@@ -153,7 +169,7 @@ public final class SimulatedNode {
     simulation.run(() -> open(fresh));
   }
 
-  /** It leads: its log begins later soon. */
+  /** Writes and takes a snapshot, so that this node soon compacts its log if it is the leader. */
   public void moveOn() {
     withProcess(NodeProcess::moveOn);
   }
@@ -164,24 +180,26 @@ public final class SimulatedNode {
     }
   }
 
-  /** Whether its process keeps to its bounds. */
+  /** Checks that the process stays within its resource limits. */
   void census() {
     if (process != null) {
       process.census(cluster.protocol().bounds());
     }
   }
 
-  /** What this machine has cost until now. */
+  /** Returns the machine's cumulative resource usage. */
   Spent spent() {
     return simulation.counts().of(slot, disk.counts().forces, checks.hints().readBacks());
   }
 
-  /** For how long its process has run. */
+  /** Returns the nanoseconds since the process started. */
   public long age() {
     return simulation.now() - startedAt;
   }
 
-  /** Whether the disk has refused anything in this life: the node may end because of it. */
+  /**
+   * Returns whether a disk operation has failed since the process started, which justifies a halt.
+   */
   private boolean diskHasFailed() {
     return disk.failures() > failuresBefore;
   }
@@ -193,7 +211,8 @@ public final class SimulatedNode {
         checks.requireDurableRecovery(Names.DIRECTORY, options);
       }
       if (script.isForeign) {
-        throw simulation.failure("CLONE_ACCEPTED", cluster.id(slot) + " started on a foreign disk");
+        throw simulation.failure(
+            "CLONE_ACCEPTED", cluster.id(slot) + " started from another node's disk");
       }
       tell("started");
     } catch (RaftException e) {
@@ -202,21 +221,22 @@ public final class SimulatedNode {
         crash();
         return;
       }
-      if (cluster.protocol().isSpoilt(slot)) { // repair is not there yet: it stays down
+      if (cluster.protocol().isSpoilt(slot)) { // A corrupt disk is not repaired automatically.
         simulation.marks().hit(NodeCoverage.DAMAGE_REFUSED);
         retire();
         return;
       }
-      throw simulation.failure("RECOVERY", cluster.id(slot) + " does not start: " + e.getMessage());
+      throw simulation.failure(
+          "RECOVERY", cluster.id(slot) + " failed to start: " + e.getMessage());
     }
   }
 
-  /** Tells the observer. */
+  /** Reports a process lifecycle event to the run's observer. */
   void tell(String what) {
     simulation.observer().life(simulation.now(), slot, what);
   }
 
-  /** A node of that life has ended itself. */
+  /** Checks that an injected fault justifies a halt, then shuts the process down. */
   void halted(Life mine, String reason) {
     tell("halted");
     simulation.marks().hit(NodeCoverage.NODE_HALTED);
@@ -225,16 +245,17 @@ public final class SimulatedNode {
     simulation.marks().hitIf(byForeignCode, NodeCoverage.HALTED_BY_FOREIGN_CODE);
     if (byForeignCode && !reason.contains(Thrown.TEXT)) {
       throw simulation.failure(
-          "HALT_SAYS_WHY", cluster.id(slot) + " halted, and not for what was thrown: " + reason);
+          "HALT_SAYS_WHY",
+          cluster.id(slot) + " halted with a reason that omits the injected exception: " + reason);
     }
-    if (byDisk || byForeignCode) { // durability D-e: only a restart helps
-      simulation.world(simulation.now(), slot, "ends, halted", () -> endHalted(mine));
+    if (byDisk || byForeignCode) { // Only a restart clears a halt (durability D-e).
+      simulation.world(simulation.now(), slot, "shut down after halt", () -> endHalted(mine));
     } else {
       throw simulation.failure("NODE_RUNS", cluster.id(slot) + " halted: " + reason);
     }
   }
 
-  /** The process is gone, the machine is not. */
+  /** Kills the process. The machine keeps its page cache. */
   void crash() {
     if (isUp()) {
       simulation.marks().hitIf(leads(), NodeCoverage.LEADER_CRASHED);
@@ -245,7 +266,9 @@ public final class SimulatedNode {
     }
   }
 
-  /** The machine loses its power; neighbours of what was being written are spoilt so likely. */
+  /**
+   * Cuts the power, with the effects described in {@link SimulatedDisk#powerCut(double, double)}.
+   */
   public void powerCut(double survival, double spoilt) {
     if (isUp()) {
       simulation.marks().hitIf(leads(), NodeCoverage.LEADER_LOST_POWER);
@@ -256,7 +279,7 @@ public final class SimulatedNode {
     tell("power cut");
   }
 
-  /** Whether it leads, as far as the wire shows. */
+  /** Returns whether this node is the latest leader seen on the network. */
   boolean leads() {
     return cluster.leaderSlot() == slot;
   }
@@ -273,7 +296,7 @@ public final class SimulatedNode {
     }
   }
 
-  /** Its embedder closes it then. */
+  /** Closes a halted node, as its application would. */
   private void endHalted(Life mine) {
     NodeProcess halted = process;
     if (halted != null && halted.life() == mine && !mine.isDead()) {
@@ -281,7 +304,7 @@ public final class SimulatedNode {
     }
   }
 
-  /** Closes the node in order; its process ends when that is done. */
+  /** Closes the node gracefully and then ends its process. */
   public void stop() {
     NodeProcess mine = process;
     if (node() == null || mine == null || ending != null) {
@@ -311,29 +334,29 @@ public final class SimulatedNode {
     return ending != null;
   }
 
-  /** Its operator has no more patience. */
+  /** Kills the process if a graceful shutdown is still in progress. */
   public void endStopped() {
     if (ending != null) {
       crash();
     }
   }
 
-  /** What kills this process, or the next one, around one of its changes to the disk. */
+  /** Returns the injector of crashes during disk operations. */
   public DiskOperationCrash armed() {
     return armed;
   }
 
-  /** For how long its process and its disk stand still. */
+  /** Returns the machine's process pauses and disk stalls. */
   PauseDurations standstill() {
     return standstill;
   }
 
-  /** Stages, timers and clock of the process that runs, if one does. */
+  /** Returns the running process's environment, or null if the node is down. */
   public @Nullable SimulatedEnvironment environment() {
     return isUp() && process != null ? process.environment() : null;
   }
 
-  /** It ends, and is never started again. */
+  /** Kills the process and prevents restarts. */
   void retire() {
     script.isRetired = true;
     crash();
@@ -344,30 +367,31 @@ public final class SimulatedNode {
   }
 
   /**
-   * Its disk is an older copy: a node that has heard its later starts refuses it for ever, and one
-   * that has not may follow it. Nothing but its operator ends that.
+   * Records that the disk was restored from an old copy. Peers that saw a later boot ID reject the
+   * node permanently, while others may follow it. Only an operator can resolve that, so healing
+   * retires the node.
    */
   public void hasAnOldCopy() {
     script.isOldCopy = true;
   }
 
-  /** How its process opens the group. */
+  /** Returns the script that decides how this machine opens its group. */
   public StartScript script() {
     return script;
   }
 
-  /** Its first start comes at that time, or later. */
+  /** Delays the first start until at least {@code time}. */
   public void startsNotBefore(long time) {
     notBefore = time;
   }
 
-  /** At the end: all that is committed stands on its disk, as a start would read it. */
+  /** Checks, at the end of a run, that recovery would find all committed entries on this disk. */
   public void requireWhole() {
     cluster.protocol().requireWhole(slot);
     checks.requireDurableRecovery(Names.DIRECTORY, options);
   }
 
-  /** Ends what the disk's faults left, and starts the process if it is down. */
+  /** Clears this machine's faults permanently and starts the process if it is down. */
   void heal() {
     healed = true;
     makeWhole();
@@ -376,7 +400,7 @@ public final class SimulatedNode {
     }
   }
 
-  /** The same for a while: faults may strike again. */
+  /** Clears the current faults and starts the process if it is down. New faults may follow. */
   void makeWhole() {
     notBefore = 0;
     standstill.end();

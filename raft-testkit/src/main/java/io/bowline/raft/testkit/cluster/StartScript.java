@@ -9,15 +9,18 @@ import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.testkit.checks.BootstrapChecks;
 import java.util.stream.IntStream;
 
-/** How the process on a machine opens its group, and whether there is one at all. */
+/**
+ * Decides whether a machine starts a process, and whether that process bootstraps, joins or resumes
+ * its group.
+ */
 public final class StartScript {
   private enum Way {
-    /** A spare machine, which nobody has asked for yet. */
+    /** A spare machine that has not been set up. */
     NONE,
     BOOTSTRAP_OR_RESUME,
-    /** The same call at each start, whatever has become of the directory. */
+    /** A node added later: joins if its storage is empty and resumes otherwise. */
     JOIN,
-    /** A founder's, of which an empty disk must not found the group again. */
+    /** An initial member that must not bootstrap the group again from an empty disk. */
     JOIN_OR_RESUME
   }
 
@@ -26,7 +29,7 @@ public final class StartScript {
   private Way way;
   private int installations;
 
-  // What has become of its disk, until it gets a new one.
+  // The state of the current disk, reset when a new one is installed.
   boolean isRetired;
   boolean isOldCopy;
   boolean isForeign;
@@ -38,12 +41,15 @@ public final class StartScript {
         slot < cluster.protocol().foundings().founders() ? Way.BOOTSTRAP_OR_RESUME : Way.NONE;
   }
 
-  /** Whether a process is started on this machine. */
+  /** Returns whether the machine has been set up to run a node. */
   public boolean isInstalled() {
     return way != Way.NONE;
   }
 
-  /** How often an operator has set the machine up anew: what was copied before is not put back. */
+  /**
+   * Returns how often the machine was set up. Disk copies from an earlier installation are never
+   * restored.
+   */
   public int installations() {
     return installations;
   }
@@ -53,15 +59,16 @@ public final class StartScript {
   }
 
   /**
-   * An operator gives the machine an empty disk; nobody has started it yet.
+   * Gives the machine an empty disk without starting it.
    *
-   * @param joins or it is bootstrapped as at the beginning, and stays out (identity 7)
+   * @param joins whether the node joins; if false, an initial member tries to bootstrap again and
+   *     must be kept out of the group (identity 7)
    */
   public void install(boolean joins) {
     install(DiskCopy.empty(), joins);
   }
 
-  /** The same with a disk on which nobody has ever counted. */
+  /** Sets the machine up with a disk whose incarnation has never been a member. */
   void install(DiskCopy fresh, boolean joins) {
     SimulatedNode machine = cluster.node(slot);
     if (machine.lives() > 0) {
@@ -80,7 +87,10 @@ public final class StartScript {
     hasAnotherDisk();
   }
 
-  /** Only a founder that is complete keeps the empty others from founding again (identity 7). */
+  /**
+   * Switches from bootstrap to join unless another initial member has completed bootstrap. Only
+   * such a member prevents empty nodes from bootstrapping a second time (identity 7).
+   */
   void hasAnotherDisk() {
     BootstrapChecks foundings = cluster.protocol().foundings();
     boolean isGuarded =
@@ -91,7 +101,7 @@ public final class StartScript {
     }
   }
 
-  /** Opens the group in that place. */
+  /** Opens the group on the given storage. */
   <C, R> RaftNode<C, R> open(GroupBuilder<C, R> group, StorageProvider place, Membership initial)
       throws RaftException {
     if (way == Way.BOOTSTRAP_OR_RESUME) {
@@ -104,11 +114,11 @@ public final class StartScript {
     try {
       return place.exists();
     } catch (StorageException e) {
-      return true; // the start says so
+      return true; // Resuming will report the error.
     }
   }
 
-  /** Its disk says that it is somebody else's. */
+  /** Records that the disk belongs to another node, so startup must fail. */
   public void mustNotStart() {
     isForeign = true;
   }

@@ -11,10 +11,7 @@ import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Simulation;
 
-/**
- * Sets up the checks that look at the messages of a cluster's group, and that nobody asks
- * afterwards.
- */
+/** Registers the checks that observe the main group's network messages. */
 final class WireObservers {
   private WireObservers() {}
 

@@ -1,9 +1,9 @@
 /**
- * The machines of a run: nodes and clients as they ship, life after life, over a simulated clock,
- * disk and network, with the checks attached. Begin with {@code Cluster}.
+ * Simulated machines that run the production node and client code across crashes and restarts, with
+ * workloads, operators and checks attached. Start with {@code Cluster}. All code runs on the
+ * simulation thread.
  *
- * <p>Nothing here is for embedders: what is public is so for the other packages of the testkit
- * only, and may change with each release.
+ * <p>Internal to the testkit; may change in any release.
  */
 @NullMarked
 package io.bowline.raft.testkit.cluster;

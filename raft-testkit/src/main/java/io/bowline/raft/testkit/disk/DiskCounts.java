@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.disk;
 import io.bowline.raft.testkit.simulation.Marks;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the ends of one machine's writes, for the marks. */
+/** Counters of one disk's operations and faults, used for checks and coverage. */
 public final class DiskCounts {
   long namesLost;
   long sectorsLost;
@@ -15,31 +15,31 @@ public final class DiskCounts {
   public long lacks;
   public long withoutHandle;
 
-  /** How often a process was told that there is no room for a snapshot. */
+  /** Free-space queries that reported no space for a snapshot. */
   long postponed;
 
   private long ownWithoutRoom;
   private long receivedWithoutRoom;
 
-  /** How often a snapshot was damaged. */
+  /** Number of snapshot corruptions injected. */
   public long rotten;
 
-  /** How often the machine was given another one. */
+  /** Number of times the disk was replaced. */
   public long replaced;
 
-  /** How often a process had a file forced, or a directory. */
+  /** Number of file and directory fsyncs. */
   public long forces;
 
-  /** Of these, the forces of the group's log for which its writer did not wait. */
+  /** Number of asynchronous fsyncs of the main group's log. */
   public long logForces;
 
-  /** How many snapshots were published. */
+  /** Number of snapshots published. */
   public long snapshots;
 
-  /** How many files the group's log has had. */
+  /** Number of log segments created for the main group. */
   public long logFiles;
 
-  /** A write of that step finds no room. */
+  /** Counts a write that failed on a full disk during the given snapshot step. */
   void lacksIn(@Nullable SnapshotStep step) {
     ownWithoutRoom += step == SnapshotStep.WRITE ? 1 : 0;
     receivedWithoutRoom += step == SnapshotStep.RECEIVE ? 1 : 0;

@@ -4,34 +4,34 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare events of a disk. */
+/** Coverage points for the simulated disk. */
 public enum DiskCoverage implements Mark {
-  /** A power cut took a directory's change. */
+  /** A power cut lost an unsynced directory change. */
   NAMES_LOST(FaultArea.NODE),
-  /** A power cut took sectors. */
+  /** A power cut lost unsynced sectors. */
   SECTORS_LOST(FaultArea.NODE),
-  /** A power cut left sectors that no force had covered. */
+  /** Unsynced sectors survived a power cut. */
   SECTORS_KEPT(FaultArea.NODE),
-  /** A power cut in a write spoilt other sectors of the block. */
+  /** A power cut during a write corrupted other sectors of the same block. */
   NEIGHBOUR_SPOILT(FaultArea.DISK),
-  /** A power cut took the length of a file. */
+  /** A power cut lost an increase in a file's length. */
   FILE_LENGTH_LOST(FaultArea.NODE),
-  /** After a failed force the old bytes were read. */
+  /** The page cache was evicted after a disk error, exposing the old contents. */
   CACHE_EVICTED(FaultArea.DISK),
   /** A segment was sealed. */
   SEGMENT_SEALED(),
-  /** A write found no room. */
+  /** A write failed because the disk was full. */
   NO_ROOM(FaultArea.DISK),
-  /** A file could not be opened or made for want of a handle. */
+  /** Opening or creating a file failed because no file handles were left. */
   NO_HANDLE(FaultArea.DISK),
-  /** A process asked whether there is room for a snapshot, and there was none. */
+  /** A snapshot was postponed for lack of free space. */
   SNAPSHOT_POSTPONED(FaultArea.DISK),
-  /** The disk was full when a state was written down. */
+  /** The disk was full while a node wrote its own snapshot. */
   SNAPSHOT_WITHOUT_ROOM(FaultArea.DISK),
-  /** The disk was full when a leader's snapshot came. */
+  /** The disk was full while a node received a snapshot. */
   TRANSFER_WITHOUT_ROOM(FaultArea.DISK, FaultArea.NETWORK, FaultArea.NODE);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
   private final List<FaultArea> needs;
 
   DiskCoverage(FaultArea... needs) {

@@ -5,7 +5,7 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.StageExecutor;
 
-/** How long one machine's forces take: usually a draw, now and then a stall. */
+/** Models one disk's fsync latency: a random delay plus the remainder of any injected stall. */
 public final class DiskTiming {
   private final Prng random;
   private final long meanNanos;
@@ -24,11 +24,11 @@ public final class DiskTiming {
     return stalledUntil > now;
   }
 
-  /** The delays of that machine's disk: a force calls back on the executor that called it. */
+  /** Returns a scheduler that delays each fsync and runs its callback on the calling executor. */
   public SimulatedDisk.Scheduler forces(Simulation simulation, int slot) {
     return (onDisk, onCaller) -> {
       StageExecutor caller = simulation.running();
-      if (caller == null) { // a start blocks
+      if (caller == null) { // Startup runs outside the stages and syncs synchronously.
         onDisk.run();
         onCaller.run();
         return;

@@ -9,24 +9,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest block of a log, read from the disk's own bytes as docs/design/formats.md has them and
- * by nothing of the library.
+ * The last block of a log, parsed from the disk according to docs/design/formats.md, independently
+ * of the production reader.
  *
- * @param number grows over all segments
- * @param isProof whether it holds no entries, only evidence that all before it is durable
- *     (durability D-c)
- * @param last the last index of the log then
- * @param commit the commit index that it notes
+ * @param number the block number, which increases across segments
+ * @param isProof whether this is a sync block, which has no entries and proves that all earlier
+ *     blocks are durable (durability D-c)
+ * @param last the log's last index when the block was written
+ * @param commit the commit index recorded in the block
  */
 public record LastLogBlock(long number, boolean isProof, long last, long commit) {
   private static final int MAGIC = 0x4b4c4242; // "BBLK"
   private static final int SYNC = 4;
   private static final int HEADER_BYTES = 128;
 
-  /** Where the segment's header has it. */
+  /** Offset of the epoch in the segment header. */
   private static final int EPOCH = 24;
 
-  /** In the newest segment of that directory; {@code null} if it holds none yet. */
+  /** Reads the last durable block of the newest segment, or returns null if there is none. */
   public static @Nullable LastLogBlock of(SimulatedDisk disk, Path directory) throws IOException {
     Path log = directory.resolve("log");
     ProcessDisk files = disk.onDisk(new Prng(0)).mount();
@@ -46,7 +46,8 @@ public record LastLogBlock(long number, boolean isProof, long last, long commit)
     for (int at = 0; at + HEADER_BYTES <= file.limit(); at += SimulatedFile.SECTOR) {
       boolean isHeader =
           file.getInt(at) == MAGIC
-              && file.getLong(at + 8) == file.getLong(EPOCH) // not of an earlier use of the file
+              // Skip stale blocks in a recycled file.
+              && file.getLong(at + 8) == file.getLong(EPOCH)
               && file.getLong(at + 16) == at;
       if (isHeader && (newest == null || file.getLong(at + 24) > newest.number())) {
         newest =
