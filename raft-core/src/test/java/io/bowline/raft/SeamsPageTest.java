@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * docs/guide/extensions.md names every kind of code that an embedder can hand to the library, and
- * says of each what the tables of the tests say. A kind without a row fails.
+ * Checks that docs/guide/extensions.md lists every extension point, and that the failure behavior
+ * it documents matches the tests.
  */
 class SeamsPageTest {
   private static final Path ROOT = Path.of("..");

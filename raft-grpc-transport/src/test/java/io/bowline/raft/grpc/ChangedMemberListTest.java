@@ -86,8 +86,9 @@ class ChangedMemberListTest {
 
     group(now).bootstrapOrResume(Membership.of(member(now)));
 
-    assertThat(warnings.of("n1 is opened as " + now.address(), stored)).hasSize(1);
-    assertThat(warnings.of("is not its stored membership")).isEmpty();
+    assertThat(warnings.of("n1 is configured with the address " + now.address(), stored))
+        .hasSize(1);
+    assertThat(warnings.of("differs from its stored membership")).isEmpty();
   }
 
   @Test
@@ -110,11 +111,12 @@ class ChangedMemberListTest {
         .atMost(PATIENCE)
         .until(() -> Stream.of(first, second).anyMatch(ChangedMemberListTest::commits));
     assertThat(first.status().join().membership()).isEqualTo(added.membership());
-    assertThat(warnings.of("that n1 is opened with"))
+    assertThat(warnings.of("list configured for n1"))
         .singleElement()
         .asString()
-        .contains(": n2 is at " + stored + ", not " + n2Now.address() + "; n9 is no member.");
-    assertThat(warnings.of("that n2 is opened with", "n2 is a member too")).hasSize(1);
+        .contains(": n2 is at " + stored + ", not " + n2Now.address() + "; n9 is not a member.");
+    assertThat(warnings.of("list configured for n2", "n2 is a member but is not listed"))
+        .hasSize(1);
   }
 
   @Test
@@ -125,6 +127,6 @@ class ChangedMemberListTest {
 
     assertThatThrownBy(() -> group(now).bootstrapOrResume(Membership.of(member(now))))
         .isInstanceOf(RaftException.class)
-        .hasMessageContaining("was made with the list [n1 VOTER, n9 VOTER]");
+        .hasMessageContaining("was created with the member list [n1 VOTER, n9 VOTER]");
   }
 }

@@ -117,7 +117,8 @@ class RecoveredProcessesTest {
     cluster.start(number);
     await()
         .atMost(PATIENCE)
-        .until(() -> Files.readString(cluster.log(number)).contains("of founding " + founding));
+        .until(
+            () -> Files.readString(cluster.log(number)).contains("with bootstrap ID " + founding));
     assertThatThrownBy(() -> Operator.wish(cluster, add(cluster, number) + " --within=3", PATIENCE))
         .hasMessageContaining("NOT_REACHED");
     cluster.process(number).kill();
