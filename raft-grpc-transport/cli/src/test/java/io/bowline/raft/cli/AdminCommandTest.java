@@ -58,7 +58,7 @@ class AdminCommandTest {
               + "/backup "
               + directory;
       assertThat(run(0, "admin restore " + directory + "/backup --cluster shop --group h" + at))
-          .contains("founded anew");
+          .contains("restored with this node as its only member");
       assertThat(run(0, "admin members --group h" + at)).contains("group h", "n1");
       run(0, restore + "/first");
       assertThat(run(1, restore + "/second"))
@@ -71,7 +71,7 @@ class AdminCommandTest {
     assertThat(run(2, "admin status --plaintext")).contains("give --nodes");
     assertThat(run(2, "admin status --nodes a:1")).contains("or --plaintext");
     assertThat(run(4, "admin --plaintext --nodes 127.0.0.1:1 snapshot"))
-        .contains("nobody listens there", "check --nodes");
+        .contains("connection refused", "check --nodes");
   }
 
   @Test

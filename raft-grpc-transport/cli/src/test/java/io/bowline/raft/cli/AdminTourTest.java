@@ -180,7 +180,7 @@ class AdminTourTest {
       tour.refused(send + "cut" + to, "NOT_RESTORED");
       tour.refused(send + "flipped" + to, "NOT_RESTORED");
       tour.refused(send + "orders" + to.replace("--cluster copy", "--cluster shop"), "INVALID");
-      tour.done(send + "orders" + to, "founded anew");
+      tour.done(send + "orders" + to, "restored with this node as its only member");
       tour.refused(send + "orders" + to, "NOT_RESTORED");
       tour.refused(send + "cut" + to, "NOT_RESTORED");
       requireHolds(copy.node("sent"), acknowledged);

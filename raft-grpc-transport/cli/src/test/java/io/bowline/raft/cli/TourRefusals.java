@@ -56,7 +56,7 @@ final class TourRefusals {
     tour.authority.issue("expired", "shop/admin/ann", -1);
     tour.run("admin status --tls " + certificates + "/expired", 4, "has expired");
     tour.run("admin status --plaintext", 4, "NO_ANSWER");
-    tour.run("admin status --nodes 127.0.0.1:1", 4, "nobody listens");
+    tour.run("admin status --nodes 127.0.0.1:1", 4, "connection refused");
     tour.refused("remove n2 --tls " + certificates + "/node/n1", "NOT_ALLOWED");
   }
 
