@@ -18,9 +18,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One backup: a snapshot that is taken now, and written to a sink. The sink is not ours and may
- * wait for ever, so it has a spare thread, and the deadline lets go of the snapshot without it: one
- * that is being read keeps the log from being compacted.
+ * Takes a snapshot and writes it to a user's output stream as a backup.
+ *
+ * <p>The stream may block indefinitely, so it is written on a spare thread. At the deadline the
+ * snapshot is closed without waiting for that thread, because an open snapshot prevents log
+ * compaction.
+ *
+ * <p>Shared by that thread and the callback executor, under this object's lock.
  */
 public final class BackupJob {
   private final NodeRuntime node;
@@ -40,7 +44,7 @@ public final class BackupJob {
     this.receiver = receiver;
   }
 
-  /** Begins one; the receiver hears once, on the callback executor. Any thread. */
+  /** Starts a backup from any thread. The receiver is called once, on the callback executor. */
   public static void begin(
       NodeRuntime node, OutputStream sink, long timeoutNanos, Consumer<BackupOutcome> receiver) {
     BackupJob backup = new BackupJob(node, sink, receiver);
@@ -52,7 +56,9 @@ public final class BackupJob {
     NotWritten late =
         new NotWritten(
             Reason.TIMED_OUT,
-            "not written within " + nanos / 1_000_000 + " ms: give it more time by within()");
+            "the backup was not written within "
+                + nanos / 1_000_000
+                + " ms: set a longer timeout with within()");
     cancelDeadline =
         world.schedule(world.nanoTime() + nanos, () -> node.callbacks().execute(() -> end(late)));
   }
@@ -71,11 +77,11 @@ public final class BackupJob {
                 node.callbacks().execute(() -> end(written));
               });
     } catch (RuntimeException e) {
-      end(new NotWritten(Reason.SINK_FAILED, "no thread is left for the sink: " + e));
+      end(new NotWritten(Reason.SINK_FAILED, "no thread is available to write the backup: " + e));
     }
   }
 
-  /** Tells what the sink throws from what the disk does. */
+  /** Distinguishes a failure of the user's output stream from a failure to read the snapshot. */
   private static final class SinkFailed extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -107,13 +113,13 @@ public final class BackupJob {
       }
     }
     opened.close();
-    throw new IOException("its time is over");
+    throw new IOException("the backup timed out");
   }
 
   private void give(byte[] part, boolean flushes) throws IOException {
     synchronized (this) {
       if (isOver || node.lifecycle().isStopping()) {
-        throw new IOException("the node has ended, or the time is over");
+        throw new IOException("the node has stopped or the backup timed out");
       }
     }
     try {
@@ -124,11 +130,11 @@ public final class BackupJob {
     } catch (Exception | Error e) {
       throw new SinkFailed(e);
     } finally {
-      UserCodeGuard.clean("the sink of a backup");
+      UserCodeGuard.clean("the backup sink");
     }
   }
 
-  /** On the callback executor; the first one counts. */
+  /** Completes the backup on the callback executor. Only the first call has an effect. */
   private void end(BackupOutcome outcome) {
     SnapshotReader open;
     synchronized (this) {
@@ -144,7 +150,7 @@ public final class BackupJob {
         open.close();
       }
     } catch (IOException e) {
-      world.foreign().tell("the snapshot of a backup does not close", e);
+      world.foreign().tell("failed to close the snapshot after a backup", e);
     } finally {
       receiver.accept(outcome);
     }

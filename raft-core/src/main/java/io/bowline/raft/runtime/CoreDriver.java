@@ -11,7 +11,12 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A core and what does its will: the effects of a step start only when it has returned. */
+/**
+ * Steps the Raft core and runs the resulting effects. Effects run only after the step has returned,
+ * so the core is never re-entered.
+ *
+ * <p>Owned by the Raft stage.
+ */
 final class CoreDriver {
   private final RaftCore core;
   private final EffectRunner runner;
@@ -36,7 +41,7 @@ final class CoreDriver {
     return core.status();
   }
 
-  /** For the answer to a heartbeat, and for a leader's watches. */
+  /** Passes the applied index to the core, which needs it for heartbeat replies and watches. */
   void tellApplied(long now) {
     long index = applied.getAsLong();
     if (index != toldApplied) {
@@ -45,21 +50,24 @@ final class CoreDriver {
     }
   }
 
-  /** At the end of a turn; the index up to which entries may be applied. */
+  /**
+   * Publishes progress after a loop iteration, and returns the highest index that may be applied.
+   */
   long turned(long now) {
     figures.turned(now, core::status);
     return runner.tellProgress();
   }
 
   /**
-   * One input, its effects, and what they answer at once.
+   * Steps the core with the input, runs the effects, and steps any inputs that they produce
+   * synchronously.
    *
-   * @return why the proposals that it brought were refused; null if they were not
+   * @return why the proposals in the payload were refused, or null if they were not
    */
   @Nullable Refusal step(Input input, InputPayload brought, long now) {
     tellHeard(now);
     if (input instanceof Input.Durable durable) {
-      runner.written(durable.write()); // first: what the core sends now may wait for this write
+      runner.written(durable.write()); // before the step, whose messages may depend on this write
     }
     Refusal refusal = run(input, brought, now);
     for (Input answer = runner.nextAnswer(); answer != null; answer = runner.nextAnswer()) {
@@ -68,7 +76,7 @@ final class CoreDriver {
     return refusal;
   }
 
-  /** protocol 37. */
+  /** Passes the times of the latest coalesced heartbeats to a quiescent core (protocol 37). */
   private void tellHeard(long now) {
     if (runner.resting.lasts()) {
       runner.resting.heard().forEach(heard -> run(heard, InputPayload.NOTHING, now));

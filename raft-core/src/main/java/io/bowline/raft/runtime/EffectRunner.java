@@ -21,8 +21,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does what the core decided, in order, and decides nothing. What the effects of a step answer at
- * once (entries cut from memory) comes out of {@link #nextAnswer} before anything else is stepped.
+ * Executes the core's effects in order. It makes no protocol decisions.
+ *
+ * <p>Some effects have an immediate result, such as sending entries from the cache. The caller must
+ * drain these results with {@link #nextAnswer} before it steps any other input.
+ *
+ * <p>Owned by the Raft stage.
  */
 final class EffectRunner {
   final QuiescenceHandler resting;
@@ -39,7 +43,7 @@ final class EffectRunner {
   private final HaltHandler node;
   private final ArrayDeque<Input> answers = new ArrayDeque<>();
 
-  /** {@code wake} has the core stepped with {@link Input.Wake}. */
+  /** {@code wakeTimer} must step the core with {@link Input.Wake} when it fires. */
   EffectRunner(
       Outbox outbox,
       SnapshotTransfer transfer,
@@ -70,8 +74,8 @@ final class EffectRunner {
   /**
    * Runs the effects of one step.
    *
-   * @param brought what came with its input
-   * @return why the proposals among that were refused; null if they were not
+   * @param brought the payload of the step's input
+   * @return why the proposals in the payload were refused, or null if they were not
    */
   @Nullable Refusal run(List<Effect> effects, InputPayload brought) {
     Refusal refusal = null;
@@ -91,7 +95,7 @@ final class EffectRunner {
         && proposed.ticket() == refuse.ticket();
   }
 
-  /** The most frequent ones first. */
+  /** Dispatches one effect, testing the most frequent types first. */
   private void run(Effect effect, InputPayload brought) {
     if (effect instanceof Effect.SendEntries ask) {
       Input answer = outbox.send(ask);
@@ -129,7 +133,7 @@ final class EffectRunner {
     }
   }
 
-  /** The effects that only tell others. */
+  /** Handles the effects that announce a state change. */
   private void tell(Effect effect) {
     if (effect instanceof Effect.RoleChanged change) {
       outbox.roleChanged(change);
@@ -169,12 +173,12 @@ final class EffectRunner {
     writer.append(number, batch);
   }
 
-  /** What the last effects answered at once; null if nothing is left. */
+  /** Removes and returns the next immediate result of an effect, or null if there is none. */
   @Nullable Input nextAnswer() {
     return answers.poll();
   }
 
-  /** All writes up to that one are durable: what waited for them leaves. */
+  /** Sends the messages that were waiting for writes up to this number to become durable. */
   void written(long write) {
     outbox.durable(write);
   }
@@ -193,9 +197,9 @@ final class EffectRunner {
     if (result instanceof TransferResult.ReadFailed failed && outbox.isWanted(failed.request())) {
       // The follower could never catch up while this node remained the leader.
       node.halt(
-          "entries from "
+          "entries from index "
               + failed.request().firstIndex()
-              + " on, which a follower needs, cannot be read: "
+              + ", which a follower needs, cannot be read: "
               + failed.cause().getMessage()
               + "; see docs/operations/damaged-log.md",
           failed.cause());
@@ -203,23 +207,25 @@ final class EffectRunner {
     return null;
   }
 
-  /** The core begins with so much committed: what a snapshot stands for. */
+  /** Sets the commit index at startup, as known from a snapshot or a durable state machine. */
   void begins(long commitIndex) {
     progress.committed(commitIndex);
   }
 
-  /** This node's own log is durable up to there, as its entries are now. */
+  /** Records the highest index up to which the current local log is durable. */
   void durable(long index) {
     progress.durable(index);
     times.durable(index);
   }
 
-  /** At the end of a turn; the index up to which entries may be applied. */
+  /**
+   * Publishes the commit and durable indexes, and returns the highest index that may be applied.
+   */
   long tellProgress() {
     return progress.tell(outbox.leads());
   }
 
-  /** The node ends: nothing leaves any more. */
+  /** Cancels timers and discards unsent messages when the node stops. */
   void stop() {
     wake.cancel();
     outbox.stop();

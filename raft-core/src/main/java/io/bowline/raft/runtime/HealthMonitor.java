@@ -13,7 +13,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Looks after {@link HealthState} at the end of each turn, and when time alone changes it. */
+/**
+ * Updates {@link HealthState} after each loop iteration and reports changes. A timer forces an
+ * iteration when a stall timeout is due.
+ *
+ * <p>Owned by the Raft stage.
+ */
 final class HealthMonitor {
   private final HealthState health;
   private final ApplyPipeline apply;
@@ -26,9 +31,9 @@ final class HealthMonitor {
   private volatile boolean awaitsApply;
 
   /**
-   * Begins with a node that serves nothing.
+   * Creates a monitor for a node that is not serving yet.
    *
-   * @param raftStage has a task done there, and a turn with it; from any thread
+   * @param raftStage queues a task for the Raft stage, from any thread
    * @param describeVoters supplies the details for the warning that no leader is known
    */
   HealthMonitor(
@@ -43,7 +48,8 @@ final class HealthMonitor {
     this.health = new HealthState(electionTimeoutNanos);
     this.apply = apply;
     this.writer = writer;
-    this.alarm = new DeadlineTimer(environment, raftStage, () -> {}); // each turn looks
+    // the resulting iteration checks health
+    this.alarm = new DeadlineTimer(environment, raftStage, () -> {});
     this.observer = observer;
     this.peers = peers;
     this.leaderless =
@@ -71,9 +77,9 @@ final class HealthMonitor {
     health.room(available);
   }
 
-  /** Raft stage, after each turn. */
+  /** Re-evaluates health. Called after each loop iteration. */
   void look(long nowNanos, long applicable) {
-    awaitsApply = true; // before apply is looked at: a turn of it behind that look wakes us
+    awaitsApply = true; // set before reading apply progress, so that no wakeup is lost
     health.writes(writer.isWriting(), writer.issued(), nowNanos);
     health.applies(apply.lastApplied(), applicable, apply.hasWork(), nowNanos);
     HealthState.Trouble trouble = health.trouble(nowNanos);
@@ -95,12 +101,12 @@ final class HealthMonitor {
     }
   }
 
-  /** Whether the raft stage must have a turn when something was applied; from any thread. */
+  /** Whether the apply stage must wake the Raft stage when it makes progress. Thread-safe. */
   boolean awaitsApply() {
     return awaitsApply;
   }
 
-  /** Raft stage: the node has ended. */
+  /** Marks the node as permanently not serving. */
   void end() {
     alarm.cancel();
     awaitsApply = false;

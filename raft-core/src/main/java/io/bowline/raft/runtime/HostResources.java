@@ -2,5 +2,5 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.runtime.log.CacheBudget;
 
-/** The parts of a host that its groups share if they may rest. */
+/** The resources that the groups of a host share when quiescence is enabled. */
 public record HostResources(QuiescentGroups resting, CacheBudget caches) {}

@@ -5,19 +5,22 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.runtime.request.Proposal;
 import java.util.List;
 
-/** The bytes that came with an input: the core decides about them and never sees them. */
+/**
+ * The data that accompanies a core input. The core decides what to store without reading the bytes.
+ */
 sealed interface InputPayload {
-  /** Most inputs bring none. */
+  /** The payload of an input that carries no data. */
   InputPayload NOTHING = new Nothing();
 
-  /** Payloads that wait for an index, under the ticket of their {@code Propose}. */
+  /** Proposals to append, with the ticket of their {@code Propose} input. */
   record Proposed(long ticket, List<? extends Proposal> proposals) implements InputPayload {}
 
-  /** Entries of a leader. */
+  /** Entries received from a leader. */
   record Received(EntryBatch entries) implements InputPayload {
     /**
-     * Those that are new here. What is here already came with them, and would stay in memory as
-     * long as they do: a follower with a stuck disk is sent all of it again and again.
+     * Returns the last {@code count} entries, which are the ones missing locally. A partial range
+     * is copied so that it does not retain the whole message: a follower with a stalled disk
+     * receives the same entries repeatedly.
      */
     EntryBatch last(int count) {
       boolean allAreNew = count == entries.count();
@@ -26,9 +29,8 @@ sealed interface InputPayload {
     }
   }
 
-  /** A part of a leader's snapshot. */
+  /** A snapshot chunk received from a leader. */
   record Chunk(Message.SnapshotChunk chunk) implements InputPayload {}
 
-  /** No bytes. */
   record Nothing() implements InputPayload {}
 }

@@ -6,8 +6,10 @@ import io.bowline.raft.runtime.log.TailCache;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 
 /**
- * The indexes up to which the log is committed and durable here. Told once a turn to the disk, to
- * the state machine, to memory and to the metrics. Raft stage.
+ * Publishes the commit and durable indexes, once per loop iteration, to the log writer, the apply
+ * stage, the tail cache and the metrics.
+ *
+ * <p>Owned by the Raft stage.
  */
 final class LogProgressPublisher {
   private final LogWriter writer;
@@ -27,24 +29,25 @@ final class LogProgressPublisher {
     this.metrics = metrics;
   }
 
-  /** Everything up to there is committed; it may be ahead of what is durable here. */
+  /** Sets the commit index, which may exceed the local durable index. */
   void committed(long index) {
     committed = index;
   }
 
-  /** Everything up to there is durable here; falls when entries are overwritten (durability O3). */
+  /** Sets the local durable index. It decreases when entries are overwritten (durability O3). */
   void durable(long index) {
     durable = index;
   }
 
   /**
-   * At the end of a turn. The disk is told first, for a client waits for its write.
+   * Publishes the indexes. The log stage is woken first, because its write is on the commit path.
    *
-   * @param leads whether clients wait for what is applied here, too
-   * @return the index up to which entries may be applied
+   * @param leads whether this node is the leader, so that clients also wait for its apply stage
+   * @return the highest index that may be applied
    */
   long tell(boolean leads) {
-    // durability O5: neither apply nor a block header is told of more than is durable here.
+    // Neither the applied index nor the commit index in a block header may exceed the local
+    // durable index (durability O5).
     long applicable = Math.min(committed, durable);
     if (applicable != toldApplicable) {
       toldApplicable = applicable;

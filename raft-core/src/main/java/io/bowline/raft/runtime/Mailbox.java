@@ -31,18 +31,18 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may add items. Only the Raft stage removes them.
  */
 public final class Mailbox implements LogWriter.Listener {
-  /** Something that waits. */
+  /** An element of the queue. */
   sealed interface Item {}
 
-  /** Proposals of one caller. */
+  /** Proposals that one caller submitted together. */
   public record Proposals(List<? extends Proposal> proposals, long bytes) implements Item {}
 
-  /** Queries of one caller. */
+  /** Queries that one caller submitted together. */
   public record Queries(List<? extends Query> queries) implements Item {}
 
   /** A peer's message. */
   record Received(Message message, Incarnation sender) implements Item {
-    /** Bytes of its entries; a message without has a few. */
+    /** The size of the entries or snapshot chunk in the message; 0 for other messages. */
     long entryBytes() {
       return message instanceof Message.AppendEntries append
           ? append.entries().byteLength()
@@ -50,7 +50,7 @@ public final class Mailbox implements LogWriter.Listener {
     }
   }
 
-  /** An input as it is, from one of our own stages. */
+  /** An input from another stage that goes to the core unchanged. */
   record CoreInput(Input input) implements Item {}
 
   /** The result of background I/O for replication. */
@@ -65,10 +65,10 @@ public final class Mailbox implements LogWriter.Listener {
   /** The log has run out of disk space, or has space again. */
   record DiskSpace(boolean available) implements Item {}
 
-  /** That write failed: the core is told, and then the node ends. */
+  /** A failed log write. The node notifies the core and then halts. */
   record WriteFailed(long write, IOException cause) implements Item {}
 
-  /** Something to do on the raft stage. */
+  /** A task to run on the Raft stage. */
   record Task(Runnable task) implements Item {}
 
   private final ConcurrentLinkedQueue<Item> items = new ConcurrentLinkedQueue<>();
@@ -82,9 +82,10 @@ public final class Mailbox implements LogWriter.Listener {
   private final Runnable wakeInline;
 
   /**
-   * A mailbox of one node.
+   * Creates an empty mailbox.
    *
-   * @param bytesBeforeDisk entries that have left the mailbox and are not durable
+   * @param bytesBeforeDisk supplies the size of the entries that have left the mailbox but are not
+   *     durable yet
    * @param wake schedules the loop on its executor
    * @param wakeInline like {@code wake}, but may run the loop on the calling thread
    */
@@ -101,7 +102,7 @@ public final class Mailbox implements LogWriter.Listener {
     this.wakeInline = wakeInline;
   }
 
-  /** Takes proposals, or says which bound is reached. */
+  /** Queues the proposals and returns null, or returns a refusal that names the exceeded limit. */
   public @Nullable Refusal offer(Proposals waiting) {
     int count = waiting.proposals().size();
     Refusal refusal = tooMany(count);
@@ -111,7 +112,7 @@ public final class Mailbox implements LogWriter.Listener {
     return enter(waiting, waiting.proposals(), refusal);
   }
 
-  /** Takes queries, or says which bound is reached. */
+  /** Queues the queries and returns null, or returns a refusal that names the exceeded limit. */
   public @Nullable Refusal offer(Queries waiting) {
     int count = waiting.queries().size();
     Refusal refusal = tooMany(count);
@@ -146,14 +147,14 @@ public final class Mailbox implements LogWriter.Listener {
         : null;
   }
 
-  /** Takes a peer's message, or drops it: Raft bears the loss, memory would not bear the flood. */
+  /** Queues a peer's message, or drops it to bound memory use. Raft tolerates lost messages. */
   boolean offer(Received received) {
     if (messages.get() >= config.maxMailboxMessages()) {
       admission.dropped();
       return false;
     }
     long bytes = received.entryBytes();
-    if (bytes > 0) { // a heartbeat passes whatever waits: a slow node still follows
+    if (bytes > 0) { // heartbeats are exempt, so a slow node keeps its leader
       long waiting = messageBytes.addAndGet(bytes) - bytes + bytesBeforeDisk.getAsLong();
       if (waiting > 0 && waiting + bytes > config.maxReceivedBytes()) {
         messageBytes.addAndGet(-bytes);
@@ -166,7 +167,7 @@ public final class Mailbox implements LogWriter.Listener {
     return true;
   }
 
-  /** Takes what our own stages say; they are bounded by what they were given to do. */
+  /** Queues an internal item, without checking limits, and wakes the loop. */
   void put(Item item) {
     items.add(item);
     wake.run();

@@ -55,7 +55,7 @@ public final class NodeLifecycle {
     /** The explanation given to callers whose requests may still take effect. */
     String unknownOutcome() {
       return haltReason == null
-          ? "the node was closed before it was seen committed or overwritten"
+          ? "the node was closed before the outcome was known"
           : "the node halted: " + haltReason;
     }
   }
@@ -276,12 +276,12 @@ public final class NodeLifecycle {
   @Nullable String closeBlocker(boolean writeInProgress) {
     if (!logClosed.isDone()) {
       return writeInProgress
-          ? "a write to its log has not come back, so its directory stays locked"
+          ? "a log write has not completed, so the directory stays locked"
           : "its log is not closed yet";
     }
     if (!applyStopped.isDone()) {
-      return "its state machine has not come back from its last call";
+      return "its state machine has not returned from its last call";
     }
-    return closed.isDone() ? null : "its metrics sink has not come back from its close";
+    return closed.isDone() ? null : "its metrics sink has not returned from close()";
   }
 }

@@ -281,14 +281,17 @@ final class NodeLoop extends Actor {
     lifecycle.halt(
         "a write to the log failed ("
             + (cause.getMessage() == null ? cause : cause.getMessage())
-            + "): mend the disk and restart the process; see docs/operations/failed-write.md",
+            + "): repair the disk and restart the process; see "
+            + "docs/operations/failed-write.md",
         cause);
   }
 
   @Override
   public void failed(Throwable cause) {
     lifecycle.halt(
-        "the raft stage threw " + cause + ": keep the files, report it, and restart the process",
+        "the Raft stage threw "
+            + cause
+            + ": keep the data directory, report this bug, and restart the process",
         cause);
   }
 

@@ -477,7 +477,8 @@ public final class NodeRuntime {
     mailbox.post(new Input.StateLost(lost));
     if (lost && membership().members().size() == 1 && storage.remembered().isEmpty()) {
       String reason =
-          "no snapshot is whole, and it is the only member: see docs/operations/damaged-log.md";
+          "no snapshot is intact, and the group has no other member to restore "
+              + "from: see docs/operations/damaged-log.md";
       halt(reason, new StorageException(reason));
     } else if (lost) {
       observer.onStateLost();
@@ -657,7 +658,7 @@ public final class NodeRuntime {
   }
 
   private void onOutOfMemory(Throwable cause) {
-    halt("memory has run out (" + cause + "): give the process more and restart it", cause);
+    halt("out of memory (" + cause + "): give the process more memory and restart it", cause);
   }
 
   void halt(String reason, @Nullable Throwable cause) {

@@ -17,15 +17,15 @@ import io.bowline.raft.transport.Transport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a node.
+ * The configuration and dependencies of a {@link NodeRuntime}.
  *
- * @param storage open, and closed by the node
- * @param tracer null for none
- * @param hints a membership that says where else members may be reached; null for none
- * @param listensFirst whether a single member listens for its group before it founds it anew
- *     (identity 10)
- * @param applicationLevel the highest one that the embedder's code knows
- * @param sharing null for a node that never rests
+ * @param storage open storage, which the node closes when it stops
+ * @param tracer null if tracing is disabled
+ * @param hints a membership with alternative addresses for the members, or null
+ * @param listensFirst whether a sole initial member waits for contact from an existing group before
+ *     it bootstraps a new one (identity 10)
+ * @param applicationLevel the highest application level that the user's code supports
+ * @param sharing null if quiescence is disabled
  */
 public record NodeSetup(
     GroupId group,
@@ -43,7 +43,7 @@ public record NodeSetup(
     int applicationLevel,
     @Nullable HostResources sharing) {
 
-  /** Of this start: it says what the directory is, and which levels this process has. */
+  /** Creates the bootstrap protocol with this replica's identity, boot ID and supported levels. */
   BootstrapProtocol founder() {
     Identity identity = storage.identity();
     DirectoryState state =

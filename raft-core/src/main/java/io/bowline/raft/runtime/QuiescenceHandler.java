@@ -11,7 +11,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's rest: while it lasts the host keeps watch, and has the node's cache back. Raft stage.
+ * Moves a node into and out of quiescence. While the node is quiescent, the host monitors its peers
+ * and gives its share of the cache budget to other groups.
+ *
+ * <p>Owned by the Raft stage.
  */
 final class QuiescenceHandler {
   private final NodeSetup setup;
@@ -23,7 +26,7 @@ final class QuiescenceHandler {
   private boolean borrows;
   private long rests;
 
-  /** {@code raftStage} has the core stepped, from any thread. */
+  /** {@code raftStage} queues an input for the core, from any thread. */
   QuiescenceHandler(
       NodeSetup setup, TailCache tail, NodeObserver observer, Consumer<Input> raftStage) {
     this.setup = setup;
@@ -43,7 +46,7 @@ final class QuiescenceHandler {
             .enter(setup.group(), rest, setup.core(), () -> raftStage.accept(new Input.Stir()));
   }
 
-  /** The node is awake: at its start, and behind each rest. */
+  /** Marks the node as active, at startup and after each period of quiescence. */
   void end() {
     leave();
     borrow(true);
@@ -74,7 +77,9 @@ final class QuiescenceHandler {
     return stay != null;
   }
 
-  /** What the core has not heard while it rested. */
+  /**
+   * Returns the last contact with each peer as core inputs, or an empty list if the node is active.
+   */
   List<Input.Heard> heard() {
     QuiescentGroups.Stay watch = stay;
     return watch == null

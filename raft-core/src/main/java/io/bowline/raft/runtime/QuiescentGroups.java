@@ -5,21 +5,24 @@ import io.bowline.raft.core.Effect;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Peer;
 
-/** The host's watch over its groups that rest (protocol 37). Safe from any thread. */
+/**
+ * Monitors the peers of a host's quiescent groups with coalesced heartbeats (protocol 37).
+ * Thread-safe.
+ */
 public interface QuiescentGroups {
-  /** One rest of one group. */
+  /** A group's registration for one period of quiescence. */
   interface Stay {
-    /** When that member was last known to rest with it. */
+    /** The time at which the member last confirmed that it is quiescent too. */
     long heardNanos(Peer member);
 
-    /** It is over; the members hear so with their next roll call. */
+    /** Ends the quiescence. The other members find out from the next coalesced heartbeat. */
     void leave();
   }
 
   /**
-   * That group rests from now on.
+   * Registers a group that has become quiescent.
    *
-   * @param stir runs, on any thread, if a member does not rest with it or has fallen silent
+   * @param stir called on any thread if a member is no longer quiescent or stops responding
    */
   Stay enter(GroupId group, Effect.Rests rest, CoreConfig config, Runnable stir);
 }

@@ -1,7 +1,9 @@
 /**
- * What runs a core: mailbox, loop, effects, log writer, apply pipeline, session table. Uses {@code
- * core}, {@code model}, {@code storage} and {@code transport}; touches the world only through
- * {@code NodeEnvironment}. Three stages, each one thread at a time. Begin with {@code NodeLoop}.
+ * Owns a node's lifecycle and the Raft stage, which feeds inputs to the core and executes its
+ * effects. The subpackages hold the other stages, each of which runs on one thread at a time.
+ * Threads, time and randomness come only from {@code NodeEnvironment}.
+ *
+ * <p>Start reading at {@code NodeRuntime} and {@code NodeLoop}.
  */
 @NullMarked
 package io.bowline.raft.runtime;

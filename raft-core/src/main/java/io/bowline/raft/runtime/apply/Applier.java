@@ -8,68 +8,71 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A state machine as the runtime sees it; the public face adapts the embedder's to it. */
+/** The runtime's view of a state machine. The public API adapts the user's state machine to it. */
 public interface Applier {
   /**
-   * Applies all commands, in order, and replies to each. An exception halts the node: every replica
-   * meets the same one at the same index.
+   * Applies all commands in order and replies to each. An exception halts the node, because
+   * skipping a command would make replicas diverge.
    */
   void apply(Commands commands) throws Exception;
 
-  /** The committed commands that must have an effect, one after the other. One thread. */
+  /** A cursor over the committed commands to apply, without duplicates. Not thread-safe. */
   interface Commands {
     /**
      * Moves to the next command.
      *
-     * @return false after the last one
-     * @throws IllegalStateException if the command before got no reply
+     * @return false if no command is left
+     * @throws IllegalStateException if the previous command has no reply
      */
     boolean next();
 
     /** This command's index. */
     long index();
 
-    /** This command's replicated time, ns: the same on every replica, never falling. */
+    /**
+     * This command's replicated time in nanoseconds. It is equal on all replicas and never
+     * decreases.
+     */
     long timeNanos();
 
-    /** The group's, behind the last entry that this cursor has passed. */
+    /** The group's application level as of the cursor's position. */
     int applicationLevel();
 
     /** This command's bytes, read-only. */
     ByteBuffer command();
 
-    /** From here to the end of the command its codec is to blame. */
+    /** Sets whether the codec is running, so that an exception is attributed to the right code. */
     void decoding(boolean now);
 
-    /** The reply to this command: exactly one each. */
+    /** Sets the reply to this command. Must be called exactly once per command. */
     void reply(Object reply);
 
-    /** What a {@link Durable} machine stores with the effects of all these commands. */
+    /** The records that a {@link Durable} state machine must store atomically with this batch. */
     List<StateRecord> records();
   }
 
-  /** Its state as a whole; null if it cannot give that, so that its log never ends. */
+  /** The snapshot operations, or null if they are unsupported and the log is never compacted. */
   default @Nullable Snapshots snapshots() {
     return null;
   }
 
-  /** The records that it keeps for us; null if its state does not outlive the process. */
+  /** The record store of a durable state machine, or null if the state is only in memory. */
   default @Nullable Durable durable() {
     return null;
   }
 
-  /** A state machine with a durable state of its own. */
+  /** Stores the library's records in a state machine that persists its own state. */
   interface Durable {
-    /** All that is stored. */
+    /** Returns all stored records. */
     List<StateRecord> stored() throws Exception;
 
-    /** Stores these durably, in a transaction of their own. */
+    /** Stores the changes durably, in a separate transaction. */
     void store(List<StateRecord> changes) throws Exception;
   }
 
-  /** Takes the whole state out of a machine and puts it back. */
+  /** Captures and restores the full state of a state machine. */
   interface Snapshots {
-    /** The state as it is now; called between two batches. */
+    /** Captures the current state. Called between batches. */
     Captured capture() throws Exception;
 
     /** Replaces all state; nothing is applied or queried meanwhile. */
@@ -78,10 +81,10 @@ public interface Applier {
 
   /** The state at one index. */
   interface Captured extends Closeable {
-    /** Writes all of it, beside apply. */
+    /** Serializes the state. May run concurrently with {@link Applier#apply}. */
     void writeTo(OutputStream out) throws Exception;
   }
 
-  /** The bytes of a reply, for a session's table and for clients. */
+  /** Encodes a reply for the session table and for remote clients. */
   byte[] encodeReply(Object reply);
 }

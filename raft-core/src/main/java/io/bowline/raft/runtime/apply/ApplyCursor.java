@@ -19,9 +19,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Committed entries on their way to the state machine, which sees only the commands that must have
- * an effect: what the group keeps for itself and what a session has seen before is dealt with on
- * the way (protocol 13). One thread; used once.
+ * Presents a batch of committed entries to the state machine as a sequence of commands.
+ *
+ * <p>The cursor applies membership and session entries itself, and skips duplicate commands and
+ * those that their session rejects (protocol 13).
+ *
+ * <p>Owned by the apply stage. Each cursor is used for one batch.
  */
 final class ApplyCursor implements Applier.Commands {
 
@@ -34,7 +37,8 @@ final class ApplyCursor implements Applier.Commands {
   private final @Nullable DurableStateRecords stored;
   private final EntryBatch batch;
 
-  // What is told once the whole batch has had its effect; by position.
+  // Results, held until the whole batch is applied. The arrays are indexed by position in the
+  // batch.
   private final @Nullable Object[] replyOf;
   private final @Nullable Payload[] encodedOf;
   private final List<Runnable> verdicts = new ArrayList<>(0);
@@ -51,7 +55,7 @@ final class ApplyCursor implements Applier.Commands {
   private @Nullable Throwable unencodable;
   private @Nullable List<StateRecord> records;
 
-  /** {@code stored} is null where the state does not outlive the process. */
+  /** {@code stored} is null unless the state machine is durable. */
   ApplyCursor(
       EntryBatch batch,
       @Nullable Proposal @Nullable [] owners,
@@ -106,11 +110,15 @@ final class ApplyCursor implements Applier.Commands {
   private void requireReplied() {
     if (awaitsReply) {
       throw new IllegalStateException(
-          "the command at index " + index() + " got no reply: give each exactly one");
+          "the command at index "
+              + index()
+              + " got no reply: call reply() exactly once per command");
     }
   }
 
-  /** What the group itself keeps: sessions and the rules that stand in the membership. */
+  /**
+   * Applies an entry that is not a user command: group settings, or opening or closing a session.
+   */
   private void applyOwn(EntryType type) {
     long index = entries.index();
     Proposal owner = owner();
@@ -134,7 +142,10 @@ final class ApplyCursor implements Applier.Commands {
     }
   }
 
-  /** Whether this command must have an effect now; otherwise its owner learns why not. */
+  /**
+   * Returns whether to apply the command. If not, queues the cached reply or a refusal for its
+   * proposer.
+   */
   private boolean isFresh(SessionHeader of) {
     SessionTable.Verdict verdict = sessions.lookup(of, entries.time());
     if (verdict == SessionTable.Verdict.Plain.FRESH) {
@@ -155,7 +166,7 @@ final class ApplyCursor implements Applier.Commands {
       Refusal refusal =
           new Refusal.Overloaded("maxRepliesPerSession", sessions.maxReplies(), ahead);
       verdicts.add(() -> outcomes.refused(owner, refusal));
-    } else { // expired or forgotten: this attempt has no effect, only its client knows of others
+    } else { // expired or forgotten; an earlier attempt may still have been applied
       verdicts.add(() -> outcomes.refused(owner, new Refusal.SessionExpired(of.session())));
     }
     return false;
@@ -182,7 +193,8 @@ final class ApplyCursor implements Applier.Commands {
 
   private void withoutReply(Proposal owner, long index) {
     outcomes.unknown(
-        owner, "it was applied at index " + index + ", but the codec did not encode its reply");
+        owner,
+        "the command was applied at index " + index + ", but the codec failed to encode its reply");
   }
 
   private @Nullable Proposal owner() {
@@ -207,7 +219,7 @@ final class ApplyCursor implements Applier.Commands {
   @Override
   public ByteBuffer command() {
     if (!awaitsReply || command == null) {
-      throw new IllegalStateException("next() comes first, and reply() ends it");
+      throw new IllegalStateException("command() is valid only between next() and reply()");
     }
     return command.duplicate();
   }
@@ -222,8 +234,10 @@ final class ApplyCursor implements Applier.Commands {
     if (!awaitsReply) {
       throw new IllegalStateException(
           command == null
-              ? "a reply without a command: next() comes first"
-              : "a second reply to the command at index " + index() + ": give each exactly one");
+              ? "reply() was called without a command: call next() first"
+              : "a second reply to the command at index "
+                  + index()
+                  + ": call reply() exactly once per command");
     }
     awaitsReply = false;
     decoding = false;
@@ -240,7 +254,10 @@ final class ApplyCursor implements Applier.Commands {
     }
   }
 
-  /** A reply that does not encode is its caller's affair: the command has had its effect. */
+  /**
+   * Encodes the reply. A codec failure affects only the proposer, because the command is already
+   * applied.
+   */
   private Payload encode(Object reply) {
     try {
       return Payload.of(applier.encodeReply(reply));
@@ -257,7 +274,7 @@ final class ApplyCursor implements Applier.Commands {
   public List<StateRecord> records() {
     requireReplied();
     if (!exhausted) {
-      throw new IllegalStateException("records() comes when next() has returned false");
+      throw new IllegalStateException("call records() only after next() has returned false");
     }
     if (records == null) {
       records = stored == null ? List.of() : stored.after(batch);
@@ -265,7 +282,10 @@ final class ApplyCursor implements Applier.Commands {
     return records;
   }
 
-  /** Only now, for nothing of a batch that ends badly may be called committed. */
+  /**
+   * Completes the proposals. Deferred until now so that a failed batch reports no command as
+   * committed.
+   */
   void tell() {
     for (int at = 0; at < replyOf.length; at++) {
       Proposal owner = owners == null ? null : owners[at];
@@ -282,12 +302,17 @@ final class ApplyCursor implements Applier.Commands {
     verdicts.forEach(Runnable::run);
   }
 
-  /** After the state machine returned: it must have seen all. */
+  /**
+   * Checks that the state machine consumed every command and, if it is durable, fetched the
+   * records.
+   */
   void requireExhausted() {
     requireReplied();
     if (!exhausted && next()) {
       throw new IllegalStateException(
-          "apply returned before the command at index " + index() + ": take all of them");
+          "apply returned before the command at index "
+              + index()
+              + ": call next() until it returns false");
     }
     if (stored != null && records == null) {
       throw new IllegalStateException(
@@ -295,7 +320,7 @@ final class ApplyCursor implements Applier.Commands {
     }
   }
 
-  /** The entry at which an exception left the state machine. */
+  /** The index of the entry that was being applied when the state machine threw. */
   long failedAt() {
     return command == null ? firstIndex : entries.index();
   }
@@ -305,12 +330,12 @@ final class ApplyCursor implements Applier.Commands {
     return decoding;
   }
 
-  /** Tells the commands that had an effect, and why others had none. */
+  /** Reports the numbers of applied, duplicate and rejected commands. */
   void measure(NodeMetrics metrics) {
     metrics.countCommands(commands, duplicates, expired, overBounds);
   }
 
-  /** What the codec of replies threw last; null if nothing. */
+  /** The last exception from encoding a reply, or null. */
   @Nullable Throwable unencodable() {
     return unencodable;
   }

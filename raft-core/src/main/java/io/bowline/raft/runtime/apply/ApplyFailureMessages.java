@@ -2,11 +2,11 @@ package io.bowline.raft.runtime.apply;
 
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 
-/** The reason why the apply stage ended its node, as text that says what to mend. */
+/** Builds the halt reasons for failures on the apply stage. Each includes a remedy. */
 final class ApplyFailureMessages {
   private ApplyFailureMessages() {}
 
-  /** What left the state machine, or its codec, in a batch. */
+  /** Describes an exception that the state machine or its codec threw during a batch. */
   static String reason(ApplyCursor cursor, Throwable thrown) {
     long index = cursor.failedAt();
     if (UserCodeGuard.isFatal(thrown)) {
@@ -24,21 +24,23 @@ final class ApplyFailureMessages {
         + index
         + " threw "
         + thrown
-        + ": no entry is skipped; mend the state machine and restart";
+        + ": no entry is skipped; fix the state machine and restart";
   }
 
-  /** What left a turn of the stage anywhere else. */
+  /** Describes an exception thrown on the apply stage outside a batch. */
   static String reason(long lastApplied, Throwable thrown) {
     return thrown
-        + " on the apply stage, behind index "
+        + " on the apply stage, after index "
         + lastApplied
         + ": "
-        + (UserCodeGuard.isFatal(thrown) ? way(thrown) : "this is a bug of Bowline; restart");
+        + (UserCodeGuard.isFatal(thrown)
+            ? way(thrown)
+            : "this is a bug in Bowline; restart the process");
   }
 
   private static String way(Throwable thrown) {
     return thrown instanceof OutOfMemoryError
-        ? "give the process more memory, or calls that need less, and restart"
+        ? "give the process more memory or use smaller requests, and restart"
         : "restart the process";
   }
 }

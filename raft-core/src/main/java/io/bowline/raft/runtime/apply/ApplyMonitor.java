@@ -11,8 +11,9 @@ import io.bowline.raft.runtime.request.Proposal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Times the batches of a state machine, and says in the log what its owner should know. Apply
- * stage.
+ * Times each state machine batch, and warns about slow batches and replies that fail to encode.
+ *
+ * <p>Owned by the apply stage.
  */
 public final class ApplyMonitor {
   private static final long SLOW_NANOS = 500_000_000L;
@@ -33,13 +34,13 @@ public final class ApplyMonitor {
     this.log = world.log(ApplyMonitor.class);
   }
 
-  /** The state machine is called. */
+  /** Called just before the state machine receives a batch. */
   void begins(long nowNanos) {
     beganNanos = nowNanos;
     applies = metrics.begin(TimedEvent.Kind.APPLY);
   }
 
-  /** It has come back; nobody was told yet. */
+  /** Called after the state machine returns and before the proposals are completed. */
   void ended(
       EntryBatch batch, ApplyCursor cursor, @Nullable Proposal @Nullable [] owners, long nowNanos) {
     applies.end(batch.lastIndex(), batch.count());
@@ -50,7 +51,7 @@ public final class ApplyMonitor {
     }
     Throwable threw = cursor.unencodable();
     if (threw != null) {
-      foreign.tell("a reply does not encode: its caller is told Unknown", threw);
+      foreign.tell("failed to encode a reply; the caller receives the outcome Unknown", threw);
     }
     if (traces && owners != null) {
       for (Proposal owner : owners) {
@@ -61,7 +62,7 @@ public final class ApplyMonitor {
     }
   }
 
-  /** Once, and then once a minute with the number of those between. */
+  /** Logs at most once a minute, with the number of suppressed warnings. */
   private void slow(EntryBatch batch, long took, long nowNanos) {
     long suppressed = slowWarnings.acquire(nowNanos);
     if (suppressed == LogThrottle.SUPPRESSED) {
@@ -75,7 +76,7 @@ public final class ApplyMonitor {
             + batch.firstIndex()
             + " to "
             + batch.lastIndex()
-            + ": all calls wait behind it; see docs/operations/stalled.md",
+            + ", delaying all other requests; see docs/operations/stalled.md",
         "more",
         suppressed == 0 ? null : suppressed);
   }

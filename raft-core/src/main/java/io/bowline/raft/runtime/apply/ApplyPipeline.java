@@ -26,9 +26,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The apply stage: takes what is committed and durable here, in batches, to the state machine, and
- * answers reads once their index is applied. It pulls: a slow state machine holds no frames but
- * those of its batch.
+ * The apply stage. It passes entries that are committed and locally durable to the state machine in
+ * batches, and answers each read once its index is applied.
+ *
+ * <p>The Raft stage only advances a target index. This stage fetches the entries itself, so a slow
+ * state machine retains no more than its current batch.
+ *
+ * <p>Owned by the apply stage, except where noted.
  */
 public final class ApplyPipeline extends Actor {
 
@@ -52,7 +56,7 @@ public final class ApplyPipeline extends Actor {
   private final WaitingReads reads;
 
   private volatile long target;
-  private boolean wakesNextTurn; // the raft stage's
+  private boolean wakesNextTurn; // owned by the Raft stage
   private volatile long lastApplied;
   private volatile boolean stopped;
 
@@ -92,7 +96,9 @@ public final class ApplyPipeline extends Actor {
     this.node = node;
   }
 
-  /** Once, before anything else: the state begins with the newest snapshot, if there is one. */
+  /**
+   * Starts the stage, restoring the newest snapshot if needed. Must be called first, and only once.
+   */
   public void begin(Membership founding) {
     state.begin(founding);
     if (!isAble(new MembershipAt(EntryId.ZERO, founding))) {
@@ -112,26 +118,29 @@ public final class ApplyPipeline extends Actor {
     }
   }
 
-  /** A leader's snapshot has come whole. Any thread. */
+  /** Signals that a leader's snapshot has been received and verified. Thread-safe. */
   public void snapshotCame() {
     if (state.came()) {
       wake();
     }
   }
 
-  /** Takes one soon, whatever is due; who asks hears what became of it. Any thread. */
+  /**
+   * Requests a snapshot even if none is due, and passes the outcome to the receiver. Thread-safe.
+   */
   public void askSnapshot(Consumer<SnapshotOutcome> receiver) {
     state.ask(receiver);
     wakeIfWanted();
   }
 
   /**
-   * Raft stage, each turn: everything up to there is committed and durable here (durability O5).
-   * Only news wake this stage: where each turn did, no simulation could see a wake that got lost.
+   * Sets the highest index that is committed and locally durable (durability O5). The Raft stage
+   * calls this in every iteration. Only a higher index wakes this stage, because unconditional
+   * wakeups would hide lost wakeups from the simulator.
    *
-   * @param diskFirst whether the disk has just been woken for a write of a follower. Its leader
-   *     waits for that, and nobody for what a follower applies: so apply is woken with the next
-   *     turn, which as a rule is the one that the disk's answer brings, and never later.
+   * @param diskFirst whether a follower has just started a log write. The leader waits for that
+   *     write but not for the follower's state machine, so the wakeup is postponed by one
+   *     iteration, usually the one in which the write completes.
    */
   public void applyTo(long index, boolean diskFirst) {
     boolean isNews = index > target;
@@ -149,7 +158,10 @@ public final class ApplyPipeline extends Actor {
     }
   }
 
-  /** Raft stage: these reads may be answered once {@code index} is applied (thesis §6.4). */
+  /**
+   * Queues reads to be answered once their index is applied (thesis §6.4). Called by the Raft
+   * stage.
+   */
   public void read(WaitingReads.Ready ready) {
     reads.add(ready);
     wake();
@@ -159,13 +171,13 @@ public final class ApplyPipeline extends Actor {
     return lastApplied;
   }
 
-  /** Nothing is applied or read any more. */
+  /** Stops applying entries and answering reads. */
   public void stop() {
     stopped = true;
     state.stop();
   }
 
-  /** Whether nothing writes a snapshot. */
+  /** Whether no snapshot is being written. */
   public boolean writesNoSnapshot() {
     return state.isStill();
   }
@@ -194,7 +206,7 @@ public final class ApplyPipeline extends Actor {
     }
   }
 
-  /** On the stage that takes its time; no other turn of this node's runs meanwhile. */
+  /** Restores a snapshot. Runs on the {@code STATE} executor, in place of a normal iteration. */
   private void restore() {
     boolean isLost = false;
     try {
@@ -234,7 +246,7 @@ public final class ApplyPipeline extends Actor {
     if (lastApplied < goal) {
       EntryBatch batch = fetch(lastApplied + 1, goal);
       if (batch == null || !apply(batch)) {
-        return; // a state machine that threw answers nothing more
+        return; // never query a state machine that has failed
       }
     }
     reads.answer(lastApplied);
@@ -246,7 +258,7 @@ public final class ApplyPipeline extends Actor {
     try {
       EntryBatch next = committed.next(first, most, maxApplyBytes);
       if (next == null && !state.lacksEntries()) {
-        throw new StorageException("the log does not have it, and no snapshot does");
+        throw new StorageException("the entry is in neither the log nor a snapshot");
       }
       return next == null ? null : belowHigherLevels(next);
     } catch (StorageException e) {
@@ -262,7 +274,10 @@ public final class ApplyPipeline extends Actor {
     }
   }
 
-  /** What stands before a raise that this node cannot follow; null, and it halts, at the raise. */
+  /**
+   * Cuts the batch before the first entry that requires an unsupported level. If the batch starts
+   * with such an entry, halts the node and returns null.
+   */
   private @Nullable EntryBatch belowHigherLevels(EntryBatch batch) {
     for (MembershipAt entry : batch.memberships()) {
       long index = entry.id().index();
@@ -293,7 +308,7 @@ public final class ApplyPipeline extends Actor {
     try {
       state.apply(cursor);
     } catch (Exception | Error e) {
-      // Every replica meets this at the same index; to skip the entry would part them for ever.
+      // Skipping the entry could make the replicas diverge permanently, so halt instead.
       stop();
       abandon(owners);
       node.halt(ApplyFailureMessages.reason(cursor, e), e);
@@ -316,14 +331,15 @@ public final class ApplyPipeline extends Actor {
   private void measure() {
     state.measure(metrics);
     metrics.setCacheBytes(tail.bytes());
-    metrics.setApplyIndex(lastApplied); // behind what belongs to it
+    metrics.setApplyIndex(lastApplied); // last, so the other metrics are at least as recent
   }
 
   private void abandon(@Nullable Proposal @Nullable [] owners) {
     if (owners != null) {
       for (Proposal owner : owners) {
         if (owner != null) {
-          outcomes.unknown(owner, "the state machine threw in the batch of this command");
+          outcomes.unknown(
+              owner, "the state machine threw while applying the batch that contains this command");
         }
       }
     }

@@ -8,10 +8,13 @@ import io.bowline.raft.model.NewerFormatException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The group's feature level and application level as far as this node has applied its log, beside
- * those that it has itself. What is applied is committed and durable here, so whatever a level
- * allows may be written from then on; a raise that is merely appended may still be overwritten, and
- * allows nothing. Written by the apply stage, read by any thread.
+ * Tracks the group's feature and application levels, and checks them against the levels that this
+ * node supports.
+ *
+ * <p>A higher level takes effect only when its entry is applied, and therefore committed and
+ * durable. An entry that is merely appended may still be overwritten.
+ *
+ * <p>Written by the apply stage and readable from any thread.
  */
 public final class CompatibilityLevels {
   private final int ownApplication;
@@ -22,7 +25,7 @@ public final class CompatibilityLevels {
     this.ownApplication = ownApplication;
   }
 
-  /** Of the formats that may be written: entries, messages, files. */
+  /** The feature level, which selects the entry, message and file formats that may be written. */
   int feature() {
     return feature;
   }
@@ -31,20 +34,22 @@ public final class CompatibilityLevels {
     return application;
   }
 
-  /** The state has been brought under these settings. */
+  /** Adopts the levels of the most recently applied settings. */
   void applied(GroupSettings settings) {
     feature = settings.featureLevel();
     application = settings.applicationLevel();
   }
 
-  /** Why this node cannot go on behind that membership; null if it can. */
+  /** Explains why this node cannot support the membership's levels, or returns null if it can. */
   @Nullable String lack(MembershipAt committed) {
     GroupSettings settings = committed.membership().settings();
     String group = "the group, at index " + committed.id().index() + ",";
     return lack(settings.featureLevel(), settings.applicationLevel(), group);
   }
 
-  /** Why this node is too old for {@code what}, which is at these levels; null if it is not. */
+  /**
+   * Explains why this node is too old for the given levels, or returns null if it supports them.
+   */
   public @Nullable String lack(int featureLevel, int applicationLevel, String what) {
     if (featureLevel > Membership.FEATURE_LEVEL) {
       return new NewerFormatException(what, featureLevel).getMessage();
@@ -60,7 +65,7 @@ public final class CompatibilityLevels {
     return null;
   }
 
-  /** The same as an exception, for a state that must not be taken up. */
+  /** Throws if this node does not support the membership's levels. */
   void require(MembershipAt committed) throws StorageException {
     String lack = lack(committed);
     if (lack != null) {

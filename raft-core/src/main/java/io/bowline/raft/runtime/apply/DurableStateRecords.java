@@ -24,9 +24,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that a state machine with a durable state of its own keeps for us: how far that state
- * is, and the sessions as they were there. The log goes on behind it. Such a state never lies above
- * this node's own durable log (durability O5), so one that does belongs to another log.
+ * Reads and writes the records that a durable state machine stores for the library: the last
+ * applied entry, and the membership and sessions at that entry. After a restart, applying resumes
+ * with the next entry.
+ *
+ * <p>Only locally durable entries are applied (durability O5), so a state that is ahead of the log
+ * belongs to a different log and is rejected.
+ *
+ * <p>Owned by the apply stage.
  */
 final class DurableStateRecords {
   private static final byte[] POSITION = {0};
@@ -43,20 +48,20 @@ final class DurableStateRecords {
   private final SessionRecords changes = new SessionRecords();
   private final SessionTable sessions;
 
-  /** The part of the log whose effect was in the state at the start; null for none. */
+  /** The log prefix that the stored state covered at startup, or null if it covered none. */
   private final @Nullable SnapshotMeta held;
 
-  /** A restore was begun and has not ended: the state is neither the old one nor the new one. */
+  /** Whether a restore was interrupted, leaving a mix of old and new state. */
   private final boolean torn;
 
   private MembershipAt membership;
   private @Nullable FoundingId founding;
 
   /**
-   * Asks the machine for its records.
+   * Loads and validates the state machine's records, without modifying them.
    *
-   * @param initial the membership before any entry
-   * @throws StorageException if the state does not fit the log: nothing was changed
+   * @param initial the membership that precedes the first entry
+   * @throws StorageException if the records are unreadable or do not match the log
    */
   DurableStateRecords(Applier.Durable machine, RaftStorage storage, Membership initial)
       throws StorageException {
@@ -78,15 +83,16 @@ final class DurableStateRecords {
   }
 
   private static final String WAY_OUT =
-      "give it the state that belongs to this directory, or an empty one, which is built anew";
+      "provide the state that belongs to this data directory, or an empty state, "
+          + "which will be rebuilt";
 
   private List<StateRecord> load() throws StorageException {
     try {
       return machine.stored();
     } catch (Exception e) {
-      throw new StorageException("the state machine cannot say what it holds: " + e, e);
+      throw new StorageException("the state machine failed to return its stored records: " + e, e);
     } finally {
-      UserCodeGuard.clean("the state machine's stored");
+      UserCodeGuard.clean("the state machine's stored()");
     }
   }
 
@@ -94,7 +100,8 @@ final class DurableStateRecords {
     ByteBuffer in = find(POSITION, stored);
     if (in == null) {
       if (!stored.isEmpty()) {
-        throw new IllegalArgumentException("there are " + stored.size() + ", but no position");
+        throw new IllegalArgumentException(
+            "found " + stored.size() + " records but no position record");
       }
       return null;
     }
@@ -103,7 +110,7 @@ final class DurableStateRecords {
           new NewerFormatException("version " + in.get() + " of the state machine's records"));
     }
     if (in.remaining() != POSITION_BYTES || in.get() < MIN_VERSION) {
-      throw new IllegalArgumentException("the position is of a version that is not known");
+      throw new IllegalArgumentException("the position record has an unknown version or length");
     }
     boolean isTorn = in.get() != 0;
     EntryId last = new EntryId(in.getLong(), in.getLong());
@@ -130,14 +137,15 @@ final class DurableStateRecords {
 
   private void requireFounding(FoundingId id, EntryId last) throws StorageException {
     FoundingId own = storage.identity().founding().id();
-    // identity 19: up to where a recovery has kept the log, the state is this founding's too
+    // After a recovery, state from the previous bootstrap ID stays valid up to the last index that
+    // the recovery kept (identity 19).
     if (!id.equals(own) && !storage.identity().past().inherits(id, last.index())) {
       throw new StorageException(
-          "the state machine holds the state of founding "
+          "the state machine holds state with bootstrap ID "
               + id
               + " up to "
               + last
-              + ", and this directory is of founding "
+              + ", but this data directory has bootstrap ID "
               + own
               + ": "
               + WAY_OUT);
@@ -153,33 +161,33 @@ final class DurableStateRecords {
     }
     if (isAbove || isAnother) {
       throw new StorageException(
-          "the state machine holds all up to "
+          "the state machine has applied entries up to "
               + last
-              + ", and the log "
-              + (isAbove ? "ends at " + log.last() : "has another entry there")
+              + ", but the log "
+              + (isAbove ? "ends at " + log.last() : "has another entry at that index")
               + ": "
               + WAY_OUT);
     }
   }
 
-  /** The sessions as they were stored. */
+  /** The session table loaded from the records. */
   SessionTable sessions() {
     return sessions;
   }
 
-  /** The part of the log whose effect the state holds; null if it begins with nothing. */
+  /** The log prefix that the stored state covered at startup, or null if it covered none. */
   @Nullable SnapshotMeta held() {
     return held;
   }
 
-  /** Whether a restore was broken off by the end of the process. */
+  /** Whether the previous process exited in the middle of a restore. */
   boolean isTorn() {
     return torn;
   }
 
-  // ---- what changes
+  // ---- updates
 
-  /** What belongs into the transaction of that batch, all of which has had its effect. */
+  /** Returns the records to store in the transaction of a fully applied batch. */
   List<StateRecord> after(EntryBatch batch) {
     List<StateRecord> all = changes.take();
     for (MembershipAt entry : batch.memberships()) {
@@ -197,7 +205,7 @@ final class DurableStateRecords {
       founding = id;
     }
     if (id == null) {
-      throw new IllegalStateException("entries are applied before the founding is complete");
+      throw new IllegalStateException("entries were applied before bootstrap completed");
     }
     ByteBuffer out = ByteBuffer.allocate(POSITION_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     out.put(VERSION).put((byte) (isTorn ? 1 : 0));
@@ -207,7 +215,7 @@ final class DurableStateRecords {
     return StateRecord.put(POSITION, out.array());
   }
 
-  /** A snapshot replaces all of it: until that has ended, the state is taken for none. */
+  /** Deletes the records and durably marks the state as invalid until the restore finishes. */
   void restores() throws Exception {
     List<StateRecord> begins = new ArrayList<>();
     for (StateRecord old : machine.stored()) {
@@ -217,7 +225,9 @@ final class DurableStateRecords {
     machine.store(begins);
   }
 
-  /** The state is what that snapshot holds, and its sessions are these. */
+  /**
+   * Stores the restored snapshot's position, membership and sessions, which makes the state valid.
+   */
   void restored(SnapshotMeta meta, SessionTable restored) throws Exception {
     membership = meta.membership();
     changes.take();

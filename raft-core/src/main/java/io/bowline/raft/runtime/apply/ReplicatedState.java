@@ -30,18 +30,24 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that all replicas have alike at one index: the embedder's state machine and the table
- * of sessions. Snapshots are taken of both now and then, and both are restored when the log does
- * not have all that they came from (§7). A machine or a storage without snapshots has none of that,
- * and its log never ends. Confined to the apply stage where nothing else is said.
+ * The state that is identical on all replicas at a given index: the user's state machine and the
+ * session table.
+ *
+ * <p>Both are snapshotted together, and restored when the log no longer reaches back far enough
+ * (Raft paper, section 7). If the state machine or the storage does not support snapshots, the log
+ * is never compacted.
+ *
+ * <p>Owned by the apply stage, except where noted.
  */
 public final class ReplicatedState {
-  /** The work of the apply stage before anything is applied. */
+  /** The step that must finish before more entries can be applied. */
   private enum Need {
     NOTHING,
-    /** A snapshot holds more than is applied. */
+    /** Restore a local snapshot that is ahead of the applied index. */
     RESTORE,
-    /** None does, and the log does not begin early enough: a leader's must come (durability P6). */
+    /**
+     * Wait for a leader's snapshot, because no local snapshot connects to the log (durability P6).
+     */
     WAIT
   }
 
@@ -53,7 +59,7 @@ public final class ReplicatedState {
   private final @Nullable SnapshotRestorer restore;
   private final @Nullable DurableStateRecords stored;
 
-  /** A restore was broken off: no entry may be applied to what it left. */
+  /** Whether a restore started but did not finish. No entry may be applied to a partial state. */
   private boolean torn;
 
   private final long logBegins;
@@ -62,7 +68,7 @@ public final class ReplicatedState {
   private volatile boolean stopped;
   private boolean wasLost;
 
-  /** {@code compact} runs when a snapshot was taken: the log may be needed less. */
+  /** {@code compact} runs after each snapshot, to compact the log. */
   public ReplicatedState(
       GuardedEnvironment environment,
       RaftStorage storage,
@@ -101,7 +107,10 @@ public final class ReplicatedState {
     }
   }
 
-  /** Runs the turns of the apply stage. A restore takes its time: that turn is of another stage. */
+  /**
+   * The apply stage's executor. Restores are slow, so they run on the {@code STATE} executor
+   * instead.
+   */
   Executor stage() {
     return turn ->
         environment
@@ -110,14 +119,14 @@ public final class ReplicatedState {
             .execute(turn);
   }
 
-  // ---- applied
+  // ---- applying entries
 
   ApplyCursor cursor(
       EntryBatch batch, @Nullable Proposal @Nullable [] owners, CompletionBatch outcomes) {
     return new ApplyCursor(batch, owners, sessions, applier, outcomes, stored);
   }
 
-  /** Applies all of it; what the state machine throws, every replica meets at the same index. */
+  /** Applies the whole batch, and propagates any exception from the state machine. */
   void apply(ApplyCursor cursor) throws Exception {
     try {
       applier.apply(cursor);
@@ -127,7 +136,7 @@ public final class ReplicatedState {
     }
   }
 
-  /** All of that batch has had its effect. */
+  /** Records that the batch has been fully applied. */
   void applied(EntryBatch batch) {
     if (job != null) {
       job.applied(batch);
@@ -139,21 +148,21 @@ public final class ReplicatedState {
     metrics.setSessions(sessions.size(), sessions.hash());
   }
 
-  // ---- restored
+  // ---- restoring snapshots
 
-  /** Whether a snapshot of a leader's is of any use here. Any thread. */
+  /** Whether the state machine and the storage support snapshots. Thread-safe. */
   public boolean canRestore() {
     return restore != null;
   }
 
   /**
-   * Once, before anything is applied: the state begins with the newest snapshot, or with what the
-   * machine holds if that is more.
+   * Selects the initial state: the newest snapshot, or the state machine's own persisted state if
+   * that is more recent. Called once, before anything is applied.
    */
   void begin(Membership founding) {
     SnapshotMeta held = held();
     if (held == null) {
-      sessions.settings(founding.settings()); // a node that joins has not known them before
+      sessions.settings(founding.settings()); // a joining node learns them only now
     }
     long index = held == null ? 0 : held.last().index();
     if (restore != null && (logBegins > index || restore.isAhead(index) || torn)) {
@@ -167,16 +176,16 @@ public final class ReplicatedState {
     }
   }
 
-  /** The part of the log whose effect the machine had before it was opened; null for none. */
+  /** The log prefix that a durable state machine covered at startup, or null. */
   @Nullable SnapshotMeta held() {
     return stored == null ? null : stored.held();
   }
 
   /**
-   * What is known to be committed at the start: a snapshot stands for it, or the machine's own
-   * state; null if neither does.
+   * Returns the log prefix known to be committed at startup, from the newest snapshot or the
+   * durable state machine, or null if there is none.
    *
-   * @throws StorageException if that, or the founding, is of a level that this node has not
+   * @throws StorageException if that prefix or the bootstrap membership needs an unsupported level
    */
   public @Nullable SnapshotMeta committed(RaftStorage storage) throws StorageException {
     SnapshotFiles snapshots = storage.snapshots();
@@ -194,7 +203,7 @@ public final class ReplicatedState {
     return most;
   }
 
-  /** Those of the last membership that was applied. */
+  /** The settings of the last applied membership. */
   GroupSettings settings() {
     return sessions.settings();
   }
@@ -203,7 +212,7 @@ public final class ReplicatedState {
     return torn;
   }
 
-  /** The machine's snapshots; remembers that a restore has begun. */
+  /** Wraps the snapshot operations to mark the state as incomplete when a restore starts. */
   private final class Guarded implements Applier.Snapshots {
     private final Applier.Snapshots machine;
 
@@ -226,17 +235,20 @@ public final class ReplicatedState {
     }
   }
 
-  /** Any thread. */
+  /** Whether a snapshot must be restored before applying continues. Thread-safe. */
   boolean mustRestore() {
     return need == Need.RESTORE;
   }
 
-  /** Any thread. */
+  /** Whether only a leader's snapshot can restore the state. Thread-safe. */
   boolean isLost() {
     return need == Need.WAIT;
   }
 
-  /** The log does not have the next entry; false if no snapshot can stand for it. */
+  /**
+   * Requests a restore because the log lacks the next entry. Returns false if snapshots are
+   * unsupported.
+   */
   boolean lacksEntries() {
     if (restore != null) {
       need = Need.RESTORE;
@@ -244,7 +256,10 @@ public final class ReplicatedState {
     return mustRestore();
   }
 
-  /** A leader's snapshot is here; whether somebody has waited for it. Any thread. */
+  /**
+   * Handles a leader's snapshot, and returns whether the apply stage was waiting for it.
+   * Thread-safe.
+   */
   boolean came() {
     boolean waited = isLost();
     if (waited) {
@@ -254,9 +269,10 @@ public final class ReplicatedState {
   }
 
   /**
-   * What the state is now; null if no whole snapshot holds more than is applied.
+   * Restores the newest intact snapshot beyond {@code applied}.
    *
-   * @throws Exception what the state machine threw
+   * @return its metadata, or null if there is no such snapshot
+   * @throws Exception if the state machine or the storage fails
    */
   @Nullable SnapshotMeta restore(long applied) throws Exception {
     SnapshotRestorer.Restored restored = restore == null ? null : restore.restore(applied);
@@ -276,32 +292,33 @@ public final class ReplicatedState {
   }
 
   /**
-   * What could be restored up to that index is; what is lacking then only a leader has.
+   * Ends a restore attempt. If the state is lost, applying waits for a leader's snapshot.
    *
-   * @return whether that is news
+   * @return whether {@code isLost} differs from the previous attempt
    */
   boolean restored(long applied, boolean isLost) {
     boolean isNews = isLost != wasLost;
     wasLost = isLost;
     need = isLost ? Need.WAIT : Need.NOTHING;
     if (isLost && restore != null && restore.isAhead(applied)) {
-      need = Need.RESTORE; // a leader's came while nobody waited for it
+      need = Need.RESTORE; // a leader's snapshot arrived during the attempt
     }
     return isNews;
   }
 
-  /** The index behind which the log began when it was opened. */
+  /** The index just before the first log entry at startup. */
   long logBegins() {
     return logBegins;
   }
 
-  // ---- taken
+  // ---- taking snapshots
 
-  /** Has one taken soon; the apply stage is to be woken. Any thread. */
+  /** Requests a snapshot. The caller must then wake the apply stage. Thread-safe. */
   void ask(Consumer<SnapshotOutcome> receiver) {
     if (job == null) {
       receiver.accept(
-          new NotTaken(Reason.NOT_SUPPORTED, "the state machine or its storage has no snapshots"));
+          new NotTaken(
+              Reason.NOT_SUPPORTED, "the state machine or the storage does not support snapshots"));
       return;
     }
     job.ask(receiver);
@@ -310,24 +327,24 @@ public final class ReplicatedState {
     }
   }
 
-  /** Any thread. */
+  /** Whether a snapshot request is pending. Thread-safe. */
   boolean isAsked() {
     return job != null && job.isAsked();
   }
 
-  /** Between two batches: takes a snapshot if it is time for one, or somebody has asked. */
+  /** Takes a snapshot if one is due or requested. Called between batches. */
   void takeIfDue() {
     if (job != null) {
       job.takeIfDue(sessions);
     }
   }
 
-  /** How much log there is behind a snapshot of that index. Any thread. */
+  /** The bytes of entries applied after the snapshot at this index. Thread-safe. */
   public long logBytesBehind(long index) {
     return job == null ? 0 : job.logBytesBehind(index);
   }
 
-  /** The node ends: no snapshot is begun any more. Any thread. */
+  /** Fails pending and future snapshot requests. Thread-safe. */
   void stop() {
     stopped = true;
     if (job != null) {
@@ -335,7 +352,7 @@ public final class ReplicatedState {
     }
   }
 
-  /** Whether nothing writes a snapshot. Any thread. */
+  /** Whether no snapshot is being written. Thread-safe. */
   boolean isStill() {
     return job == null || job.isStill();
   }

@@ -40,13 +40,15 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes snapshots (§7). The apply stage decides when, and captures state and sessions between two
- * batches; they are written on a stage of their own, one at a time. The log is compacted to the
- * older one of the two that are kept.
+ * Takes snapshots (Raft paper, section 7). Two are retained, and the log is compacted up to the
+ * older one.
+ *
+ * <p>Owned by the apply stage, which decides when a snapshot is due and captures the state and
+ * sessions between batches. The {@code STATE} executor then writes the snapshot, one at a time.
  */
 final class SnapshotCreator {
 
-  /** One that failed is tried again after this part of the log that lies between two. */
+  /** A failed snapshot is retried after the configured snapshot interval divided by this number. */
   private static final int RETRIES = 8;
 
   private final SnapshotFiles files;
@@ -70,10 +72,10 @@ final class SnapshotCreator {
   /** Bytes of entries applied since the start, written by the apply stage. */
   private volatile long applied;
 
-  /** How many there were at each index of which there is or was a snapshot; guarded by itself. */
+  /** The value of {@link #applied} at each snapshot index. Guarded by its own lock. */
   private final TreeMap<Long, Long> appliedAt = new TreeMap<>();
 
-  /** With so many of them it is time for the next one. */
+  /** The value of {@link #applied} at which the next snapshot is due. */
   private volatile long due;
 
   // Confined to the apply stage.
@@ -81,7 +83,7 @@ final class SnapshotCreator {
   private EntryId last = EntryId.ZERO;
   private long lastTime;
 
-  /** {@code compact} runs when the log may be needed less. */
+  /** {@code compact} runs after each snapshot, to compact the log. */
   SnapshotCreator(
       SnapshotFiles files,
       Applier.Snapshots source,
@@ -109,22 +111,22 @@ final class SnapshotCreator {
     this.due = interval(foundBytes);
   }
 
-  /** Once, at the start. */
+  /** Publishes the size of the snapshot found at startup. */
   void begin() {
     metrics.setSnapshotBytes(foundBytes);
   }
 
   /**
-   * Bytes of log between two. Each time a share of its own, so that not all members write at the
-   * same index; and no fewer than a snapshot has, for what is written then is twice the log at
-   * most.
+   * Returns the log bytes until the next snapshot. The interval is at least the snapshot's size,
+   * which limits write amplification to a factor of two. Up to 25% jitter keeps members from taking
+   * snapshots at the same index.
    */
   private long interval(long snapshotBytes) {
     long least = Math.max(config.snapshotLogBytes(), snapshotBytes);
     return least + random.nextLong(least / 4 + 1);
   }
 
-  /** Any thread, before the apply stage is woken: take one now; who asks hears what becomes. */
+  /** Requests a snapshot. The caller must then wake the apply stage. Thread-safe. */
   void ask(Consumer<SnapshotOutcome> receiver) {
     asked.add(receiver);
   }
@@ -133,14 +135,14 @@ final class SnapshotCreator {
     return !asked.isEmpty();
   }
 
-  /** Apply stage: the state is what that snapshot holds. */
+  /** Continues from the position of a restored snapshot. */
   void restored(SnapshotMeta meta) {
     membership = meta.membership();
     last = meta.last();
     lastTime = meta.replicatedTime();
   }
 
-  /** Apply stage: so much more has had its effect. */
+  /** Advances the position and the byte count past an applied batch. */
   void applied(EntryBatch batch) {
     for (MembershipAt entry : batch.memberships()) {
       membership = entry;
@@ -151,12 +153,12 @@ final class SnapshotCreator {
     applied = sum;
   }
 
-  /** Apply stage, between two batches: takes one if it is time for it. */
+  /** Takes a snapshot if one is due or requested. Called between batches. */
   void takeIfDue(SessionTable sessions) {
     if (writing) {
       tellAsked(new NotTaken(Reason.IN_PROGRESS, "another snapshot is being written"));
     } else if (last.index() == 0) {
-      tellAsked(new NotTaken(Reason.NOTHING_APPLIED, "no entry is applied yet"));
+      tellAsked(new NotTaken(Reason.NOTHING_APPLIED, "no entry has been applied yet"));
     } else if (isAsked() || applied >= due) {
       take(sessions);
     }
@@ -167,7 +169,7 @@ final class SnapshotCreator {
     Applier.Captured state;
     try {
       state = source.capture();
-    } catch (Exception | Error e) { // the machine is as it was, and the log stays
+    } catch (Exception | Error e) { // not fatal: the state and the log are unchanged
       tell(receivers, failed(e));
       return;
     } finally {
@@ -175,14 +177,14 @@ final class SnapshotCreator {
     }
     SnapshotMeta meta = meta();
     SessionSnapshot captured = sessions.capture();
-    writing = true; // the stage takes each task in the end, and may have done it when it returns
+    writing = true; // set first, because the task may finish before execute() returns
     stage.execute(() -> write(meta, captured, state, receivers));
   }
 
   private SnapshotMeta meta() {
     Membership founding = storage.identity().founding().record();
     if (founding == null) {
-      throw new IllegalStateException("entries are applied before the founding is complete");
+      throw new IllegalStateException("entries were applied before bootstrap completed");
     }
     MembershipAt newest = membership;
     return new SnapshotMeta(
@@ -193,7 +195,7 @@ final class SnapshotCreator {
         newest == null ? new MembershipAt(EntryId.ZERO, founding) : newest);
   }
 
-  // ---- on the stage that takes its time
+  // ---- on the STATE executor
 
   private void write(
       SnapshotMeta meta,
@@ -225,33 +227,36 @@ final class SnapshotCreator {
       work.end();
       writing = false;
     }
-    tell(receivers, outcome); // only now: a receiver may ask for the next one at once
+    tell(receivers, outcome); // last, because a receiver may request another snapshot
   }
 
   private void letGo(Applier.Captured state) {
     try {
       state.close();
-    } catch (Throwable e) { // what was written is whole
-      foreign.tell("a state that is not needed any more did not close", e);
+    } catch (Throwable e) { // does not affect the written snapshot
+      foreign.tell("failed to close the captured state after a snapshot", e);
     }
   }
 
-  /** Only the snapshots that are there are asked about: the two that are kept, and those sent. */
+  /** Records the byte count at a new snapshot, and drops the counts of deleted snapshots. */
   private void noteApplied(long index, long bytes) {
-    Set<Long> asked = new TreeSet<>();
+    Set<Long> retained = new TreeSet<>();
     synchronized (appliedAt) {
       appliedAt.put(index, bytes);
       for (EntryId there : files.kept()) {
         Long known = appliedAt.floorKey(there.index());
         if (known != null) {
-          asked.add(known);
+          retained.add(known);
         }
       }
-      appliedAt.keySet().retainAll(asked);
+      appliedAt.keySet().retainAll(retained);
     }
   }
 
-  /** How much log there is behind a snapshot of that index, as far as it came since the start. */
+  /**
+   * The bytes of entries applied after the snapshot at this index, counting only those since
+   * startup.
+   */
   long logBytesBehind(long index) {
     synchronized (appliedAt) {
       Map.Entry<Long, Long> at = appliedAt.floorEntry(index);
@@ -272,14 +277,14 @@ final class SnapshotCreator {
   private NotTaken failed(Throwable e) {
     due = applied + config.snapshotLogBytes() / RETRIES;
     if (pace.isOver()) {
-      return new NotTaken(Reason.CLOSED, "the node ends");
+      return new NotTaken(Reason.CLOSED, "the node is stopping");
     }
-    foreign.tell("no snapshot was written: it is tried again later", e);
+    foreign.tell("failed to write a snapshot; will retry later", e);
     boolean isFull = e instanceof StorageException error && error.retryable();
     return new NotTaken(isFull ? Reason.DISK_FULL : Reason.FAILED, String.valueOf(e));
   }
 
-  // ---- who has asked
+  // ---- snapshot requests
 
   private List<Consumer<SnapshotOutcome>> receivers() {
     List<Consumer<SnapshotOutcome>> all = new ArrayList<>();
@@ -299,7 +304,7 @@ final class SnapshotCreator {
     receivers.forEach(receiver -> receiver.accept(outcome));
   }
 
-  /** The node ends: who waits for one is told. */
+  /** Fails the pending requests because the node is stopping. */
   void stop() {
     tellAsked(new NotTaken(Reason.CLOSED, "the node is closed or has halted"));
   }

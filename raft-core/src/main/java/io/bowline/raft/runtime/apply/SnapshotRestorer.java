@@ -19,10 +19,15 @@ import java.io.InputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Gives a state machine and its sessions the newest snapshot that is whole (durability P6). */
+/**
+ * Restores the state machine and the sessions from the newest intact snapshot (durability P6).
+ * Called by the apply stage.
+ */
 final class SnapshotRestorer {
 
-  /** While the process lacks descriptors a file is tried again, for a minute. */
+  /**
+   * Attempts to open a snapshot, one second apart, while the process is out of file descriptors.
+   */
   private static final int MOST_TRIES = 60;
 
   private static final long RETRY_NANOS = 1_000_000_000L;
@@ -58,15 +63,15 @@ final class SnapshotRestorer {
     this.levels = levels;
   }
 
-  /** Whether there is a snapshot of more than is applied. */
+  /** Whether a snapshot exists beyond the applied index. */
   boolean isAhead(long applied) {
     return files.kept().stream().anyMatch(last -> last.index() > applied);
   }
 
   /**
-   * Restores; null if no whole snapshot holds more than is applied: then the state is as it was.
+   * Restores the newest intact snapshot beyond {@code applied}, or returns null if there is none.
    *
-   * @throws Exception what the state machine threw, or why no file can be opened
+   * @throws Exception if the state machine fails or a snapshot cannot be opened
    */
   @Nullable Restored restore(long applied) throws Exception {
     for (EntryId last : files.kept()) {
@@ -82,9 +87,9 @@ final class SnapshotRestorer {
   }
 
   /**
-   * A machine that was given a part of a state that is damaged could not go on with its log, so all
-   * of it is read before. That is not slowed down: it is met at a start, when the node serves
-   * nobody yet.
+   * Verifies the whole file first, because a state machine that has received part of a corrupt
+   * snapshot can no longer continue from the log. Verification is not throttled, because it happens
+   * at startup, before the node serves requests.
    */
   private boolean isWhole(EntryId last) throws IOException {
     for (int tries = 1; ; tries++) {
@@ -103,13 +108,15 @@ final class SnapshotRestorer {
         if (pace.isOver() || tries == MOST_TRIES) {
           throw e;
         }
-        log.warn(e, "a snapshot cannot be opened now: it is tried again", "at", last);
+        log.warn(e, "cannot open a snapshot; will retry", "at", last);
         environment.pause(RETRY_NANOS);
       }
     }
   }
 
-  /** Null if the file is damaged: the machine is then given an older one. */
+  /**
+   * Restores one snapshot. Returns null if it is corrupt, so that the caller tries an older one.
+   */
   private @Nullable Restored restore(EntryId last) throws Exception {
     SnapshotProgress.Work work =
         board.begin(Kind.RESTORING, null, last.index(), files.bytesOf(last));
@@ -125,14 +132,14 @@ final class SnapshotRestorer {
       return null;
     }
     try (reader) {
-      levels.require(reader.meta().membership()); // before the machine is given a byte
+      levels.require(reader.meta().membership()); // before the state is modified
       SessionTable sessions =
           SessionTable.restore(
               reader.meta().membership().membership().settings(), reader.sessions());
       try (InputStream state = compression(reader).decompress(reader.state())) {
         source.restore(state);
       }
-      reader.state().skip(Long.MAX_VALUE); // also what the machine did not ask for must be whole
+      reader.state().skip(Long.MAX_VALUE); // verifies the bytes that the state machine left unread
       board.restored(last.index(), reader.bytes());
       log.info("state restored from a snapshot", "index", last, "bytes", reader.bytes());
       return new Restored(reader.meta(), sessions);
@@ -150,9 +157,9 @@ final class SnapshotRestorer {
   }
 
   /**
-   * By which the state was written.
+   * Returns the compression that the snapshot was written with.
    *
-   * @throws StorageException if this node does not know it: the file is not to blame
+   * @throws StorageException if it is not configured on this node; the file is not marked corrupt
    */
   private SnapshotCompression compression(SnapshotReader reader) throws IOException {
     int code = reader.compression();
@@ -162,17 +169,18 @@ final class SnapshotRestorer {
       }
     }
     throw new StorageException(
-        "the state of the snapshot at "
+        "the snapshot at "
             + reader.meta().last()
-            + " is compressed by the method with code "
+            + " uses compression code "
             + code
-            + ", and this node has "
+            + ", but this node is configured with code "
             + own.code()
-            + ": set SnapshotConfig.withCompression to the one that wrote it");
+            + ": pass the compression that wrote it to SnapshotConfig.withCompression");
   }
 
   private void damaged(EntryId last, IOException why) {
-    log.warn(why, "a snapshot is damaged: an older one is restored, if there is one", "at", last);
+    log.warn(
+        why, "snapshot is corrupt; falling back to an older snapshot if one exists", "at", last);
     files.damaged(last);
   }
 }

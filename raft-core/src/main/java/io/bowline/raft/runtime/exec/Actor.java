@@ -5,9 +5,13 @@ import java.lang.invoke.VarHandle;
 import java.util.concurrent.Executor;
 
 /**
- * Work that waits, and one thread at a time that does it, borrowed from an executor which many
- * actors share. A wake-up costs something only when the actor sleeps. A turn is one bounded piece;
- * what is left waits at the tail of the executor's queue, behind the other actors.
+ * Base class for a stage: processes queued work on a shared executor, on one thread at a time.
+ *
+ * <p>An actor is idle, scheduled, running or retired. Waking it submits a task only if it is idle.
+ * Each iteration does a bounded amount of work. If work remains, the actor goes to the back of the
+ * executor's queue, so that it cannot starve other actors.
+ *
+ * <p>State transitions are atomic, and each iteration happens before the next.
  */
 public abstract class Actor implements Runnable {
   private static final int MOST_BORROWED_TURNS = 4;
@@ -35,7 +39,7 @@ public abstract class Actor implements Runnable {
     this.executor = executor;
   }
 
-  /** After something was put into the mailbox. Safe from any thread. */
+  /** Schedules an iteration if the actor is idle. Call it after queueing work. Thread-safe. */
   public final void wake() {
     if (state == ASLEEP && STATE.compareAndSet(this, ASLEEP, HANDED_OVER)) {
       boolean taken = false;
@@ -43,8 +47,8 @@ public abstract class Actor implements Runnable {
         executor.execute(this);
         taken = true;
       } finally {
-        if (!taken) { // the next wake tries again; it may have run it and thrown all the
-          // same
+        if (!taken) { // let the next wake() retry
+          // Use a CAS, because the executor may have run the task before it threw.
           STATE.compareAndSet(this, HANDED_OVER, ASLEEP);
         }
       }
@@ -52,9 +56,9 @@ public abstract class Actor implements Runnable {
   }
 
   /**
-   * The same from one of our own threads or the transport's: an actor that sleeps has its turn here
-   * and now, which saves the hand-over to a thread that must wake up first. A busy one is left
-   * alone, and what comes meanwhile keeps a borrowed thread for a few turns only.
+   * Like {@link #wake}, but runs an idle actor on the calling thread to save a thread switch. After
+   * a few iterations the remaining work moves to the executor. Only for library and transport
+   * threads.
    */
   public final void wakeHere() {
     int turns = 0;
@@ -74,7 +78,7 @@ public abstract class Actor implements Runnable {
     return state == from && STATE.compareAndSet(this, from, IN_TURN);
   }
 
-  /** By the executor; a second run of one hand-over, whatever its reason, is none. */
+  /** Called by the executor. Does nothing unless scheduled, so running a task twice is harmless. */
   @Override
   public final void run() {
     if (!begins(HANDED_OVER)) {
@@ -86,7 +90,9 @@ public abstract class Actor implements Runnable {
     }
   }
 
-  /** What comes while it ends sees a turn and wakes nobody: the caller looks again. */
+  /**
+   * Runs one iteration. Wakeups during it are ignored, so the caller must recheck {@link #hasWork}.
+   */
   private void turnAndRest() {
     try {
       turn();
@@ -104,16 +110,17 @@ public abstract class Actor implements Runnable {
     try {
       failed(cause);
     } catch (Throwable e) {
-      if (e != cause) { // what failed first is what counts
+      if (e != cause) { // keep the first failure as the primary one
         cause.addSuppressed(e);
       }
     }
   }
 
   /**
-   * No turn begins from now on.
+   * Prevents further iterations.
    *
-   * @param whenStill runs when none is under way any more, here or on the thread of the last one
+   * @param whenStill runs immediately if no iteration is in progress, otherwise on that iteration's
+   *     thread when it ends
    */
   public final void retire(Runnable whenStill) {
     whenRetired = whenStill;
@@ -132,20 +139,20 @@ public abstract class Actor implements Runnable {
     }
   }
 
-  /** Whether nothing of it runs, is about to, or waits: for tests of what has ended. */
+  /** Whether the actor is retired, or idle with no queued work. Used to verify shutdown. */
   public final boolean isStill() {
     int now = state;
     return now == RETIRED || (now == ASLEEP && !hasWork());
   }
 
-  /** Takes what waits; leaves the rest to a next turn if it is much. */
+  /** Processes a bounded amount of queued work. */
   public abstract void turn();
 
   /**
-   * A turn threw: a bug of ours, or of the embedder; the stage must not go on as if nothing was.
+   * Handles an exception from an iteration, which indicates a bug in the library or in user code.
    */
   public abstract void failed(Throwable cause);
 
-  /** Whether another turn is wanted. */
+  /** Whether another iteration is needed. */
   public abstract boolean hasWork();
 }

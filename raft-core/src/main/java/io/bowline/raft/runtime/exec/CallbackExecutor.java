@@ -6,15 +6,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Calls of the embedder's code for one node: in order and one at a time, as long as each comes back
- * at once. One that does not, because it waits for what only another call can bring, is overtaken:
- * a spare thread then makes the newest calls first, for what is waited for was asked for last. So
- * no callback holds up an outcome for longer than twice {@link #STUCK_NANOS}, and no deadline needs
- * the thread of a callback. An executor that refuses, drops or forgets a task is helped the same
- * way.
+ * Runs a node's user callbacks in order and one at a time, unless one blocks.
+ *
+ * <p>A callback may block on a future that only a later callback completes. A watchdog detects the
+ * stall and runs the queued callbacks on a spare thread, newest first, because the awaited request
+ * was probably submitted last. A blocked callback therefore delays other outcomes, including
+ * timeouts, by at most twice {@link #STUCK_NANOS}. The watchdog also covers a user executor that
+ * rejects or drops tasks.
+ *
+ * <p>This is the callback stage. Any thread may submit.
  */
 final class CallbackExecutor extends Actor implements Executor {
-  /** A callback that has not come back after so long is waiting for something. */
+  /** A callback that runs for this long is considered blocked. */
   static final long STUCK_NANOS = 50_000_000L;
 
   private static final int MOST_A_TURN = 256;
@@ -32,27 +35,29 @@ final class CallbackExecutor extends Actor implements Executor {
     this.foreign = foreign;
   }
 
-  /** The embedder's executor while it takes tasks; what it refuses runs on a thread of ours. */
+  /** Submits to the user's executor, and falls back to a spare thread if the task is rejected. */
   private record HandOver(NodeEnvironment environment, Executor given, UserCodeGuard foreign)
       implements Executor {
     @Override
     public void execute(Runnable turn) {
       Throwable e = UserCodeGuard.attempt(() -> given.execute(turn));
       if (e != null) {
-        foreign.tell("the callback executor refuses: its tasks run on threads of the host", e);
+        foreign.tell(
+            "the callback executor rejected a task; running it on a spare thread of the" + " host",
+            e);
         environment.spareCallbacks().execute(turn);
       }
     }
   }
 
-  /** Never throws, never blocks. */
+  /** Queues a callback. Never throws or blocks. */
   @Override
   public void execute(Runnable call) {
     waiting.add(call);
     try {
       wake();
-    } catch (RuntimeException | Error e) { // no executor takes it: the watch tries again
-      foreign.tell("no thread is left for a callback: it is tried again", e);
+    } catch (RuntimeException | Error e) { // the watchdog retries
+      foreign.tell("no thread is available for a callback; will retry", e);
     }
     if (!waiting.isEmpty()) {
       watch();
@@ -85,13 +90,17 @@ final class CallbackExecutor extends Actor implements Executor {
   private void lookLater() {
     try {
       environment.schedule(environment.nanoTime() + STUCK_NANOS, this::look);
-    } catch (RuntimeException | Error e) { // the next call tries again
+    } catch (RuntimeException | Error e) { // the next execute() retries
       watched.set(false);
-      foreign.tell("no timer for callbacks: one that waits holds up the others", e);
+      foreign.tell(
+          "cannot schedule the callback watchdog; a blocked callback will delay the others", e);
     }
   }
 
-  /** On the timer's thread: whether something waits and nothing has begun since the last look. */
+  /**
+   * Starts a spare thread if callbacks are queued and none has started since the last check. Runs
+   * on the timer thread.
+   */
   private void look() {
     if (waiting.isEmpty()) {
       watched.set(false);
@@ -104,8 +113,8 @@ final class CallbackExecutor extends Actor implements Executor {
     if (now == seen) {
       try {
         environment.spareCallbacks().execute(this::overtake);
-      } catch (Throwable e) { // as many wait as may: looked at again
-        foreign.tell("no thread is left for a callback: it is tried again", e);
+      } catch (Throwable e) { // all spare threads are busy; the next check retries
+        foreign.tell("no thread is available for a callback; will retry", e);
       }
     }
     seen = now;

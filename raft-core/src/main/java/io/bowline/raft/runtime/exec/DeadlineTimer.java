@@ -3,8 +3,10 @@ package io.bowline.raft.runtime.exec;
 import java.util.function.Consumer;
 
 /**
- * A time at which the raft stage has something to do. A later deadline than the one that is set
- * needs no new timer: what is done at the earlier one asks for the later one again.
+ * Runs an action on the Raft stage at the earliest requested deadline. Later deadlines are not
+ * remembered, so the action must request the next one again.
+ *
+ * <p>Owned by the Raft stage.
  */
 public final class DeadlineTimer {
   public static final long NEVER = Long.MAX_VALUE;
@@ -16,10 +18,10 @@ public final class DeadlineTimer {
   private Runnable cancel = () -> {};
 
   /**
-   * Not set yet.
+   * Creates an unarmed timer.
    *
-   * @param raftStage has a task done there, from the timer's thread
-   * @param due runs there when the time has come
+   * @param raftStage queues a task for the Raft stage, from the timer thread
+   * @param due runs on the Raft stage at the deadline
    */
   public DeadlineTimer(NodeEnvironment environment, Consumer<Runnable> raftStage, Runnable due) {
     this.environment = environment;
@@ -27,7 +29,7 @@ public final class DeadlineTimer {
     this.due = due;
   }
 
-  /** Rings at that time at the latest. */
+  /** Arms the timer for this deadline, unless it is already armed for an earlier one. */
   public void by(long deadlineNanos) {
     if (deadlineNanos == NEVER || (set != NEVER && set - deadlineNanos <= 0)) {
       return;
@@ -41,13 +43,13 @@ public final class DeadlineTimer {
     long deadline = set;
     set = NEVER;
     if (deadline != NEVER && environment.nanoTime() - deadline < 0) {
-      by(deadline); // what rang was an earlier timer, cancelled too late
+      by(deadline); // an earlier timer fired because it was cancelled too late
     } else {
       due.run();
     }
   }
 
-  /** It rings no more. */
+  /** Disarms the timer. */
   public void cancel() {
     cancel.run();
     set = NEVER;

@@ -12,9 +12,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 
 /**
- * The environment as one node has it: an executor that refuses is asked again, callbacks run by
- * {@link CallbackExecutor}, background work that throws harms nobody else, and what is under way
- * can be counted when the node has ended.
+ * One node's view of the host's environment. It retries rejected stage tasks, runs callbacks
+ * through a {@link CallbackExecutor}, catches exceptions from timers and background tasks, and
+ * counts outstanding work so that shutdown can be verified.
+ *
+ * <p>Thread-safe; all stages share it.
  */
 public final class GuardedEnvironment implements NodeEnvironment {
   private static final long ASKED_AGAIN_NANOS = 10_000_000L;
@@ -26,7 +28,7 @@ public final class GuardedEnvironment implements NodeEnvironment {
   private final AtomicInteger timers = new AtomicInteger();
   private final AtomicInteger background = new AtomicInteger();
 
-  /** For one node in that environment. */
+  /** Wraps the host's environment for one node. */
   public GuardedEnvironment(NodeEnvironment environment, GroupId group, NodeId node) {
     this.environment = environment;
     this.foreign = new UserCodeGuard(environment, group, node);
@@ -38,12 +40,12 @@ public final class GuardedEnvironment implements NodeEnvironment {
     executors.put(Stage.BACKGROUND, new Background(environment.executor(Stage.BACKGROUND)));
   }
 
-  /** The rule for every call into code that is not ours. */
+  /** The guard for this node's calls into user code. */
   public UserCodeGuard foreign() {
     return foreign;
   }
 
-  /** A task that is refused once would leave its stage asleep for ever. */
+  /** Retries rejected tasks, because a lost task would leave its stage asleep forever. */
   private final class Stubborn implements Executor {
     private final Executor asked;
     private final String name;
@@ -57,13 +59,13 @@ public final class GuardedEnvironment implements NodeEnvironment {
     public void execute(Runnable task) {
       Throwable e = UserCodeGuard.attempt(() -> asked.execute(task));
       if (e != null) {
-        foreign.tell(name + " refuses: it is asked again every 10 ms", e);
+        foreign.tell(name + " rejected a task; retrying every 10 ms", e);
         schedule(nanoTime() + ASKED_AGAIN_NANOS, () -> execute(task));
       }
     }
   }
 
-  /** Of what throws nobody waits for an answer: it is told here, or it ends the node. */
+  /** Counts background tasks and logs their exceptions. A fatal JVM error halts the node. */
   private final class Background implements Executor {
     private final Executor asked;
 
@@ -119,7 +121,7 @@ public final class GuardedEnvironment implements NodeEnvironment {
     return timer::cancel;
   }
 
-  /** Fires once or is cancelled once. */
+  /** A scheduled task that counts as outstanding until it fires or is cancelled. */
   private final class Timer implements Runnable {
     private final Runnable task;
     private final AtomicInteger ended = new AtomicInteger();
@@ -151,18 +153,18 @@ public final class GuardedEnvironment implements NodeEnvironment {
     }
   }
 
-  /** How many timers, callbacks and background tasks are under way. */
+  /** The number of outstanding timers and background tasks, plus one if callbacks are pending. */
   public int underWay() {
     return timers.get() + background.get() + (callbacks.isStill() ? 0 : 1);
   }
 
-  /** What is under way, for a test that waits in vain. */
+  /** Describes the outstanding work, for test failure messages. */
   @Override
   public String toString() {
     return timers
         + " timers, "
         + background
-        + " background tasks, callbacks "
+        + " background tasks, callbacks idle: "
         + callbacks.isStill();
   }
 

@@ -7,79 +7,76 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The door to the world, beside the transport: clock, timers, named executors, disk, random. The
- * simulator replaces it and runs the very code that ships.
+ * A node's access to everything nondeterministic except the network: clock, timers, executors, disk
+ * and random numbers. The simulator replaces it to run the production code deterministically.
  */
 public interface NodeEnvironment extends AutoCloseable {
   /**
-   * The world as it is: threads of its own, the monotonic clock, that disk.
+   * Creates the production environment, with its own threads and the system's monotonic clock.
    *
-   * @param name what the threads' names begin with
-   * @param callbacks runs them; null for threads of its own
+   * @param name the prefix for thread names
+   * @param callbacks the executor for user callbacks, or null to use the environment's threads
    */
   static NodeEnvironment real(String name, @Nullable Executor callbacks, Disk disk) {
     return new RealEnvironment(name, callbacks, disk);
   }
 
-  /** Ends its threads when what waits is done; called by its owner. */
+  /** Stops the threads once queued tasks have finished. Called by the environment's creator. */
   @Override
   default void close() {}
 
   /**
-   * Holds up a task of {@link Stage#STATE}, so that it leaves the disk to others. Nothing where a
-   * task takes no time.
+   * Sleeps in a {@link Stage#STATE} task to throttle its disk use. Does nothing in simulated time.
    */
   default void pause(long nanos) {}
 
-  /** Where a stage runs. */
+  /** Identifies an executor by the kind of work that it runs. */
   enum Stage {
     /** Steps cores; never blocks. */
     RAFT,
-    /** Writes the log; may block in the disk. */
+    /** Writes the log; may block on disk I/O. */
     LOG,
     /** Runs state machines. */
     APPLY,
     /**
-     * Short work on the disk that no write waits for: segments ahead, entries and snapshots read
-     * for slow peers, what is remembered of their starts.
+     * Runs short disk tasks off the write path: preallocating segments, reading entries and
+     * snapshots for lagging peers, and saving peers' boot IDs.
      */
     BACKGROUND,
-    /** Futures and listeners of the embedder. */
+    /** Completes user futures and calls user listeners. */
     CALLBACK,
-    /** Writes snapshots, stores those of a leader, and restores from them; takes its time. */
+    /** Runs long tasks that write, verify or restore snapshots. */
     STATE
   }
 
-  /** The monotonic clock, ns since an arbitrary instant. */
+  /** The monotonic clock, in nanoseconds since an arbitrary origin. */
   long nanoTime();
 
   /**
-   * Runs a task once, not before the deadline (clock of {@link #nanoTime}). The task only hands
-   * over; it must not block.
+   * Runs a task once, no earlier than the deadline on the {@link #nanoTime} clock. The task must
+   * not block, and should only pass work to a stage.
    *
-   * @return cancels it if it has not begun
+   * @return an action that cancels the task if it has not started
    */
   Runnable schedule(long deadlineNanos, Runnable task);
 
-  /** The executor of a stage; tasks handed to it run in order, or beside one another. */
+  /** Returns the stage's executor. Tasks start in submission order and may run concurrently. */
   Executor executor(Stage stage);
 
   /**
-   * Threads beside those of {@link Stage#CALLBACK}, for callbacks that wait for one another and for
-   * what an executor of the embedder's refuses.
+   * The fallback executor for when callbacks block each other or the user's executor rejects them.
    */
   default Executor spareCallbacks() {
     return executor(Stage.CALLBACK);
   }
 
   /**
-   * Whether the raft stage, while it sleeps, may borrow the thread of the log stage or of the
-   * transport that has something for it: a turn never blocks, and a hand-over to a thread that must
-   * wake up first costs more than most turns.
+   * Whether an idle Raft stage may run on the log or transport thread that wakes it. Its iterations
+   * never block, and most cost less than a thread switch.
    */
   boolean lendsThreads();
 
-  /** The log of that class; the environment of one node has each line name it. */
+  /** Returns the logger for a class. A node's environment adds the node and group to each line. */
   default GuardedLogger log(Class<?> owner) {
     return GuardedLogger.of(owner);
   }
@@ -87,6 +84,6 @@ public interface NodeEnvironment extends AutoCloseable {
   /** The file system. */
   Disk disk();
 
-  /** A generator for one purpose, for use by one thread. */
+  /** Returns a random generator for the named purpose. The generator is not thread-safe. */
   RandomGenerator random(String purpose);
 }

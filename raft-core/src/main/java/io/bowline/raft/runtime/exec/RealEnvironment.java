@@ -19,7 +19,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The world as it is: threads, the monotonic clock, files. */
+/**
+ * The production environment: real threads, the system's monotonic clock and the file system.
+ * Thread-safe.
+ */
 public final class RealEnvironment implements NodeEnvironment {
   private static final int RAFT_THREADS = 8;
   private static final int LOG_THREADS = 8;
@@ -30,11 +33,11 @@ public final class RealEnvironment implements NodeEnvironment {
   private static final int SPARE_CALLBACK_THREADS = 256;
   private static final long SPARE_SECONDS = 5;
 
-  /** So long a task waits behind one of the same burst, before it gets a thread of its own. */
+  /** How long tasks submitted in one burst share a thread before another thread is added. */
   private static final long RELIEF_NANOS = 2_000_000L;
 
   static {
-    FailoverWarmup.play(); // once in a JVM whose time is real
+    FailoverWarmup.play(); // once per JVM; simulations do not need it
   }
 
   private final Map<Stage, StageExecutor> own = new EnumMap<>(Stage.class);
@@ -48,7 +51,7 @@ public final class RealEnvironment implements NodeEnvironment {
     this(name, callbacks, new FileDisk());
   }
 
-  /** The same over another disk. */
+  /** Creates an environment that uses the given disk. */
   RealEnvironment(String name, @Nullable Executor callbacks, Disk disk) {
     this.callbacks = callbacks;
     this.disk = disk;
@@ -109,7 +112,7 @@ public final class RealEnvironment implements NodeEnvironment {
     try {
       ScheduledFuture<?> scheduled = timers.schedule(task, delay, TimeUnit.NANOSECONDS);
       return () -> scheduled.cancel(false);
-    } catch (RejectedExecutionException e) { // closed meanwhile
+    } catch (RejectedExecutionException e) { // closed concurrently
       return () -> {};
     }
   }
@@ -126,7 +129,7 @@ public final class RealEnvironment implements NodeEnvironment {
     return executor;
   }
 
-  /** They never refuse before so many callbacks of this host wait at once that memory is short. */
+  /** Rejects tasks only when all {@link #SPARE_CALLBACK_THREADS} threads are busy. */
   @Override
   public Executor spareCallbacks() {
     return spare;
@@ -148,7 +151,7 @@ public final class RealEnvironment implements NodeEnvironment {
     return purpose.equals("session keys") ? secret : new SplittableRandom(secret.nextLong());
   }
 
-  /** Ends the threads when what waits is done. */
+  /** Cancels the timers, and stops the threads once queued tasks have finished. */
   @Override
   public void close() {
     timers.shutdownNow();

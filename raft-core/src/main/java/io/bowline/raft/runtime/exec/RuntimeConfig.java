@@ -3,24 +3,26 @@ package io.bowline.raft.runtime.exec;
 import io.bowline.raft.model.SnapshotCompression;
 
 /**
- * The runtime's settings beside the core's limits, in ns and bytes.
+ * The settings of the runtime. The core has its own configuration.
  *
- * @param maxMailboxItems proposals and reads that wait for the raft stage
- * @param maxMailboxMessages messages of peers that wait for it; more are dropped
- * @param maxReceivedBytes entries of peers that wait for it or for the disk; more are dropped
- * @param maxPendingProposals proposals that are taken and not applied here
- * @param maxUncommittedBytes calls that are taken and not applied here or answered
- * @param maxWaitingReads reads that are taken and not answered
- * @param callTimeoutNanos the longest that a call has; what apply cannot reach in half of it is
- *     refused
- * @param tailCacheBytes newest frames kept in memory once they are durable
- * @param maxApplyBytes frames in one apply batch
- * @param snapshotLogBytes entries applied since the last snapshot until the next one is taken; each
- *     time up to a quarter more
- * @param snapshotBytesPerSecond written, read back, restored or sent, all of them together
- * @param maxPinnedLogBytes kept for members that are being sent a snapshot
- * @param compression of the state in those that are taken here
- * @param idleNanos without a write for so long, the log is told that it is idle (durability D-c)
+ * @param maxMailboxItems limit on proposals and reads queued for the Raft stage
+ * @param maxMailboxMessages limit on queued peer messages; further ones are dropped
+ * @param maxReceivedBytes limit on received entries that are queued or not yet durable; further
+ *     ones are dropped
+ * @param maxPendingProposals limit on proposals admitted but not yet applied locally
+ * @param maxUncommittedBytes limit on the size of admitted requests not yet applied or answered
+ * @param maxWaitingReads limit on reads admitted but not yet answered
+ * @param callTimeoutNanos maximum request timeout; a request is refused if the apply backlog
+ *     exceeds half of it
+ * @param tailCacheBytes limit on durable entries cached in memory
+ * @param maxApplyBytes limit on the size of one apply batch
+ * @param snapshotLogBytes bytes of entries applied between snapshots, plus up to 25% jitter
+ * @param snapshotBytesPerSecond combined rate limit for writing, verifying, restoring and sending
+ *     snapshots
+ * @param maxPinnedLogBytes limit on the log retained for members that are receiving a snapshot
+ * @param compression compression for the snapshots that this node takes
+ * @param idleNanos time without a write after which the storage is notified that it is idle
+ *     (durability D-c)
  */
 public record RuntimeConfig(
     int maxMailboxItems,

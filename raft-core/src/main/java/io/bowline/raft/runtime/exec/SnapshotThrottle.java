@@ -4,8 +4,8 @@ import io.bowline.raft.storage.snapshot.SnapshotPace;
 import java.io.IOException;
 
 /**
- * Holds a node to so many bytes of snapshots a second, whatever it does with them, and ends that
- * when the node does. Safe from any thread.
+ * Limits the combined rate of a node's snapshot I/O, and aborts that I/O when the node stops.
+ * Thread-safe.
  */
 public final class SnapshotThrottle implements SnapshotPace {
   private static final long LEAST_PAUSE_NANOS = 5_000_000L;
@@ -31,7 +31,9 @@ public final class SnapshotThrottle implements SnapshotPace {
     }
   }
 
-  /** So many bytes more are moved: for how long to rest; short pauses add up first. */
+  /**
+   * Accounts for the bytes and returns how long to pause. Pauses under 5 ms are carried forward.
+   */
   public synchronized long pauseNanos(int bytes) {
     long now = environment.nanoTime();
     freeAt = Math.max(freeAt, now) + (long) (bytes * SECOND / bytesPerSecond);
@@ -39,14 +41,14 @@ public final class SnapshotThrottle implements SnapshotPace {
     return pause < LEAST_PAUSE_NANOS ? 0 : pause;
   }
 
-  /** For what nobody may have to wait for longer than for the disk; it ends with the node, too. */
+  /** Returns a pace that never pauses but still aborts when the node stops. */
   public SnapshotPace unslowed() {
     return bytes -> requireRunning();
   }
 
   private void requireRunning() throws IOException {
     if (over) {
-      throw new IOException("the node ends");
+      throw new IOException("the node is stopping");
     }
   }
 
@@ -54,7 +56,7 @@ public final class SnapshotThrottle implements SnapshotPace {
     return over;
   }
 
-  /** The node ends. */
+  /** Makes all further throttled I/O fail. */
   public void end() {
     over = true;
   }

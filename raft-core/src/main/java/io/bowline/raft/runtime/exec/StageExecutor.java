@@ -12,17 +12,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A few daemon threads of one stage, over one queue: first come, first served. It counts who is
- * free, not what waits: no task waits while a thread that may be there is not, so a task that is
- * stuck costs its thread and nobody else; and one group has one thread. A sleeper is unparked, a
- * busy worker is not disturbed, and nobody is ever interrupted: that would close the log's channel.
- * Within a {@link DeferredWakeups} nobody is woken before its end.
+ * A small pool of daemon threads for one stage, with a single FIFO queue.
+ *
+ * <p>A thread is started whenever queued and running tasks outnumber the threads, up to the limit.
+ * A blocked task therefore delays no other task, and a single group needs only one thread. Idle
+ * workers are unparked, never interrupted, because an interrupt would close the log's file channel.
+ * Inside a {@link DeferredWakeups} scope, wakeups wait until the scope ends.
+ *
+ * <p>Thread-safe.
  */
 final class StageExecutor implements Executor {
   private static final GuardedLogger LOG = GuardedLogger.of(StageExecutor.class);
   private static final int MAX_THREADS = 31;
 
-  /** A thread ends after so long without a task, unless it is one that stays. */
+  /** Idle time after which a non-core thread exits. */
   private static final long SPARE_NANOS = 20_000_000_000L;
 
   private final String name;
@@ -32,10 +35,10 @@ final class StageExecutor implements Executor {
   private final @Nullable Relief relief;
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
 
-  /** Tasks that wait or run. */
+  /** The number of queued and running tasks. */
   private final AtomicInteger engaged = new AtomicInteger();
 
-  /** A bit for each worker that sleeps; the thread that takes it away wakes it. */
+  /** One bit per parked worker. The thread that clears another worker's bit must unpark it. */
   private final AtomicInteger sleepers = new AtomicInteger();
 
   private final Object starting = new Object();
@@ -47,20 +50,21 @@ final class StageExecutor implements Executor {
     this(name, maxThreads, Thread::start);
   }
 
-  /** Of a stage that no call waits for: none of its threads stays. */
+  /** Creates a pool whose threads all exit when idle, for work that is not latency-sensitive. */
   static StageExecutor occasional(String name, int maxThreads) {
     return new StageExecutor(name, maxThreads, Thread::start, 0, null);
   }
 
   /**
-   * Of a stage whose tasks are short as a rule: those of one {@link DeferredWakeups} get one thread
-   * together, and another each time that {@code soon} has run its task and some still wait.
+   * Creates a pool for tasks that are usually short. Tasks submitted in one {@link DeferredWakeups}
+   * scope share a thread. {@code scheduler} runs a delayed check, which adds a thread if tasks are
+   * still queued.
    */
   static StageExecutor ofShortTasks(String name, int maxThreads, Consumer<Runnable> soon) {
     return new StageExecutor(name, maxThreads, Thread::start, 1, soon);
   }
 
-  /** {@code start} throws where the process can have no more threads. */
+  /** {@code start} starts a thread, and throws if the process cannot create more. */
   StageExecutor(String name, int maxThreads, Consumer<Thread> start) {
     this(name, maxThreads, start, 1, null);
   }
@@ -84,7 +88,7 @@ final class StageExecutor implements Executor {
     engaged.incrementAndGet();
     queue.add(task);
     if (isGoingOn(task)) {
-      return; // a sleeper would wake up for nothing: this thread looks into the queue next
+      return; // no wakeup needed: this thread polls the queue next
     }
     if (started == 0 || !DeferredWakeups.putsOff(relief == null ? () -> engageOne(null) : relief)) {
       engageOne(task);
@@ -97,7 +101,9 @@ final class StageExecutor implements Executor {
     }
   }
 
-  /** One more thread for all that waits, and soon another if that was not enough. */
+  /**
+   * Activates one more worker, and schedules another check if tasks still outnumber active workers.
+   */
   private final class Relief implements Runnable {
     private final Consumer<Runnable> soon;
     private final AtomicBoolean looks = new AtomicBoolean();
@@ -127,19 +133,19 @@ final class StageExecutor implements Executor {
     }
   }
 
-  /** Whether a task puts itself behind the others: the last thing that it does. */
+  /** Whether the running task is resubmitting itself, which is always its last action. */
   private boolean isGoingOn(Runnable task) {
     return Thread.currentThread() instanceof Worker own && own.isOf(this) && own.running == task;
   }
 
   /**
-   * Whether more is to be done than there are threads for: asked of the sum as it is now, for of
-   * two that hand over at once the one that comes second has to see both.
+   * Whether tasks outnumber threads and the pool may grow. Rereads the task count so that, of two
+   * concurrent submitters, the later one sees both tasks.
    */
   private boolean lacksThreads() {
     int wanted = engaged.get();
     if (Thread.currentThread() instanceof Worker own && own.isOf(this)) {
-      wanted--; // as a rule the last thing that a task does: its thread is about to be free
+      wanted--; // a task usually submits as its last action, so this thread is about to be free
     }
     return started < Math.min(wanted, maxThreads);
   }
@@ -148,7 +154,7 @@ final class StageExecutor implements Executor {
     while (true) {
       int asleep = sleepers.get();
       if (asleep == 0) {
-        return; // a worker between two tasks looks into the queue before it sleeps
+        return; // every worker polls the queue again before it parks
       }
       int lowest = Integer.lowestOneBit(asleep);
       if (sleepers.compareAndSet(asleep, asleep & ~lowest)) {
@@ -175,7 +181,7 @@ final class StageExecutor implements Executor {
       try {
         start.accept(worker);
         return true;
-      } catch (Throwable e) { // no memory for another thread: those that are there go on
+      } catch (Throwable e) { // out of native threads; continue with the existing ones
         workers[slot] = null;
         started--;
         refuse(task, e);
@@ -189,10 +195,13 @@ final class StageExecutor implements Executor {
       engaged.decrementAndGet();
       throw new RejectedExecutionException("no thread can be started for " + name, cause);
     }
-    LOG.warn(cause, "no further thread can be started for a stage", "stage", name);
+    LOG.warn(cause, "cannot start an additional thread for a stage", "stage", name);
   }
 
-  /** Lets the threads end once the queue is empty; a task that comes later has one of its own. */
+  /**
+   * Lets the threads exit once the queue is empty. A task submitted later still runs, on a new
+   * thread.
+   */
   void close() {
     closed = true;
     synchronized (starting) {
@@ -202,12 +211,12 @@ final class StageExecutor implements Executor {
     }
   }
 
-  /** How many tasks wait or run. */
+  /** The number of queued and running tasks. */
   int engaged() {
     return engaged.get();
   }
 
-  /** How many threads there are. */
+  /** The number of live threads. */
   int threads() {
     return started;
   }
@@ -215,8 +224,8 @@ final class StageExecutor implements Executor {
   private final class Worker extends Thread {
     private final int slot;
     private final int bit;
-    private boolean left; // this thread's own
-    private @Nullable Runnable running; // likewise
+    private boolean left; // confined to this thread
+    private @Nullable Runnable running; // confined to this thread
 
     Worker(int slot) {
       super(name + "-" + slot);
@@ -247,7 +256,7 @@ final class StageExecutor implements Executor {
             continue;
           }
           if ((sleepers.getAndUpdate(mask -> mask & ~bit) & bit) == 0) {
-            wakeOne(); // somebody took this one for a sleeper: what it was woken for may wait yet
+            wakeOne(); // this worker absorbed a wakeup meant for another task, so pass it on
           }
         }
         run(task);
@@ -269,15 +278,15 @@ final class StageExecutor implements Executor {
       try {
         task.run();
       } catch (Throwable e) {
-        LOG.error(e, "a task of a stage threw", "stage", name);
+        LOG.error(e, "uncaught exception in a stage task", "stage", name);
       } finally {
         running = null;
         engaged.decrementAndGet();
-        UserCodeGuard.clean(false); // an interrupt that a task has left is nobody's
+        UserCodeGuard.clean(false); // do not leak an interrupt to the next task
       }
     }
 
-    /** Leaves, unless somebody counts on this thread meanwhile. */
+    /** Removes this worker from the pool, unless another thread has just woken it. */
     private boolean end() {
       int asleep = sleepers.get();
       if ((asleep & bit) == 0 || !sleepers.compareAndSet(asleep, asleep & ~bit)) {

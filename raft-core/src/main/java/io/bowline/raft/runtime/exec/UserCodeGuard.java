@@ -13,9 +13,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one rule for every call into code that is not ours: whatever it throws costs that one call,
- * what it leaves on the thread is taken off, and it is told at once and then counted. Only memory
- * that has run out ends the node, for nobody knows what is done by half then. Safe from any thread.
+ * Isolates a node from failures in user code.
+ *
+ * <p>An exception fails only that call and is logged, at most once a minute per message. An
+ * interrupt flag that the code set is cleared. Only a fatal JVM error, such as running out of
+ * memory, halts the node, because it may have left any update half done.
+ *
+ * <p>Thread-safe; all stages share it.
  */
 public final class UserCodeGuard {
   private static final GuardedLogger LOG = GuardedLogger.of(UserCodeGuard.class);
@@ -27,23 +31,23 @@ public final class UserCodeGuard {
   private final Map<String, LogThrottle> throttles = new LinkedHashMap<>();
   private volatile Consumer<Throwable> fatal = cause -> {};
 
-  /** For one node. */
+  /** Creates the guard for one node. */
   public UserCodeGuard(NodeEnvironment environment, GroupId group, NodeId node) {
     this.environment = environment;
     this.subject = new NodeLogContext(node, group);
   }
 
-  /** The node, as its lines in the log name it. */
+  /** The context that identifies this node in log lines. */
   public NodeLogContext subject() {
     return subject;
   }
 
-  /** Ends the node when memory has run out. */
+  /** Sets the handler that halts the node after a fatal JVM error. */
   public void onFatal(Consumer<Throwable> halt) {
     fatal = halt;
   }
 
-  /** Calls; {@code seam} says in the log whose code it is. */
+  /** Runs user code and logs any exception. {@code source} names the code in the log. */
   public void call(String seam, Runnable code) {
     Throwable failure = attempt(code);
     if (failure != null) {
@@ -68,12 +72,14 @@ public final class UserCodeGuard {
     }
   }
 
-  /** What code of that seam threw: told, or counted if it was told less than a minute ago. */
+  /** Reports an exception from the named user code with a standard message. */
   public void threw(String seam, Throwable cause) {
-    tell(seam + " threw: the call is lost, the node goes on", cause);
+    tell(seam + " threw an exception; the node keeps running", cause);
   }
 
-  /** The same in other words, each sentence counted by itself. */
+  /**
+   * Logs a failure, at most once a minute per message, and halts the node if the cause is fatal.
+   */
   public void tell(String sentence, Throwable cause) {
     if (isFatal(cause)) {
       fatal.accept(cause);
@@ -84,22 +90,27 @@ public final class UserCodeGuard {
     }
   }
 
-  /** How many were not told since the last line; below 0 if this one is not told either. */
+  /**
+   * Returns the number of warnings suppressed since the last one, or a negative value to suppress
+   * this one.
+   */
   private synchronized long toTell(String sentence) {
     return throttles
         .computeIfAbsent(sentence, key -> new LogThrottle(TOLD_AGAIN_NANOS))
         .acquire(environment.nanoTime());
   }
 
-  /** Whether the process can be trusted no more: a stack that overflowed is whole again. */
+  /**
+   * Whether the error leaves the JVM unreliable. A stack overflow does not, because the stack
+   * unwinds.
+   */
   public static boolean isFatal(Throwable cause) {
     return cause instanceof VirtualMachineError && !(cause instanceof StackOverflowError);
   }
 
   /**
-   * Takes off the thread what foreign code has left there; what stood before belongs to the owner
-   * of the thread. A flag that stays closes the next file that this thread reads, and nothing that
-   * parks ever sleeps again.
+   * Clears the interrupt flag unless it was set before the user code ran. A leftover flag would
+   * close the next file channel that this thread uses and make every park return immediately.
    */
   public static void clean(boolean interruptedBefore) {
     if (!interruptedBefore && Thread.currentThread().isInterrupted()) {
@@ -107,12 +118,12 @@ public final class UserCodeGuard {
     }
   }
 
-  /** The same on a thread of ours, which nobody interrupts; told once for each kind of code. */
+  /** Clears the interrupt flag on a library thread, and warns once per source if it was set. */
   public static void clean(String what) {
     if (Thread.interrupted() && CLEANED.add(what)) {
       LOG.warn(
           null,
-          what + " left the interrupt flag set on a thread of ours: it was cleared",
+          what + " left the interrupt flag set on a Bowline thread; the flag was cleared",
           "thread",
           Thread.currentThread().getName());
     }

@@ -2,22 +2,22 @@ package io.bowline.raft.runtime.exec;
 
 import org.jspecify.annotations.Nullable;
 
-/** A timer that gives an actor something to do, once each time it is set. Any thread. */
+/** A reusable one-shot timer that wakes an actor after a fixed delay. Thread-safe. */
 public final class WakeupTimer {
   private final NodeEnvironment environment;
   private final long afterNanos;
   private final Runnable wake;
   private volatile boolean due;
-  private @Nullable Runnable cancel; // null while it is not set
+  private @Nullable Runnable cancel; // null while unarmed
 
-  /** Not set yet; {@code wake} wakes the actor, which then finds it due. */
+  /** Creates an unarmed timer. When it fires, it becomes due and then runs {@code wake}. */
   public WakeupTimer(NodeEnvironment environment, long afterNanos, Runnable wake) {
     this.environment = environment;
     this.afterNanos = afterNanos;
     this.wake = wake;
   }
 
-  /** Due after its time from now on; one that is set already stays as it is. */
+  /** Arms the timer, unless it is already armed or due. */
   public synchronized void set() {
     if (cancel == null) {
       cancel = environment.schedule(environment.nanoTime() + afterNanos, this::ring);
@@ -33,7 +33,7 @@ public final class WakeupTimer {
     return due;
   }
 
-  /** Whether it is due; if so, it may be set again. */
+  /** Returns whether the timer has fired and, if so, resets it so that it can be armed again. */
   public synchronized boolean take() {
     if (!due) {
       return false;

@@ -3,17 +3,17 @@ package io.bowline.raft.runtime.handshake;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
 
-/** The events of a transport that concern the handshakes of one group. Any thread. */
+/** Receives the transport's handshake events for one group, on any thread. */
 public interface HandshakeHandler {
-  /** A stream that this host has dialled may carry the group. */
+  /** Called when a link that this host dialled is ready for the group's handshake. */
   void opened(GroupLink link);
 
-  /** A word of a handshake. */
+  /** Called when a handshake message arrives. */
   void said(GroupLink link, GroupWord word);
 
-  /** The other side refused the group on that stream. */
+  /** Called when the peer rejects the group on this link. */
   void refused(GroupLink link, String reason);
 
-  /** That stream carries the group no more. */
+  /** Called when the link is closed for this group. */
   void closed(GroupLink link);
 }

@@ -246,7 +246,10 @@ final class HandshakeProtocol {
         message instanceof GroupWord.Hello || message instanceof GroupWord.Confirm;
     if (fromDialler == link.isDialled()) {
       refuse(
-          state, message.getClass().getSimpleName() + " is no word for that end of a connection");
+          state,
+          "handshake message "
+              + message.getClass().getSimpleName()
+              + " was sent by the wrong end of the connection");
     } else if (message instanceof GroupWord.Hello hello) {
       onHello(state, hello);
     } else if (message instanceof GroupWord.Removed removed) {
@@ -319,7 +322,7 @@ final class HandshakeProtocol {
   private void onConfirm(LinkState state, GroupWord.Confirm confirm) {
     DirectoryState remote = state.remote;
     if (remote == null || !state.sentComplete || !bootstrap.passes(remote)) {
-      refuse(state, "it confirms a start before both sides are complete");
+      refuse(state, "received Confirm before both sides completed bootstrap");
     } else if (!Objects.equals(state.sentBootId, bootIds.of(remote.incarnation()))) {
       sendAnswer(state, remote); // another link has recorded a newer boot ID
     } else if (verifyOwnBootId(state, remote, confirm.remembered())) {
@@ -392,7 +395,7 @@ final class HandshakeProtocol {
   private void onConfirmed(LinkState state) {
     DirectoryState remote = state.remote;
     if (remote == null || !state.sentComplete || !bootstrap.passes(remote)) {
-      refuse(state, "it is confirmed before both sides are complete");
+      refuse(state, "received Confirmed before both sides completed bootstrap");
     } else if (!Objects.equals(state.sentBootId, bootIds.of(remote.incarnation()))) {
       sendHello(state, bootstrap.nextNumber()); // another link has recorded a newer boot ID
     } else {
@@ -456,7 +459,8 @@ final class HandshakeProtocol {
     }
     if (failure != null) {
       listener.onFailure(
-          state.link.peer(), "the transport threw " + failure + ": the word is lost");
+          state.link.peer(),
+          "the transport threw " + failure + "; the handshake message was dropped");
     }
   }
 

@@ -166,7 +166,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   @Override
   public void said(GroupLink link, GroupWord message) {
     if (queuedMessages.get() >= MAX_QUEUED_MESSAGES) {
-      link.refuse("too many words of handshakes wait here: ask again later");
+      link.refuse("too many handshake messages are queued; retry later");
       return;
     }
     queuedMessages.incrementAndGet();
@@ -261,7 +261,11 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
   private void onWriteFailed(String file, StorageException cause) {
     node.halt(
-        "the file '" + file + "' of its directory cannot be written (" + cause.getMessage() + ")",
+        "the file '"
+            + file
+            + "' in the data directory cannot be written ("
+            + cause.getMessage()
+            + ")",
         cause);
   }
 
@@ -295,7 +299,8 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
       } else if (action instanceof BootstrapEffect.StayOut out) {
         reportFailure(config.self(), out.reason());
       } else if (action instanceof BootstrapEffect.Twins twins) {
-        reportFailure(twins.id(), "two directories of one id are connected: " + twins.addresses());
+        reportFailure(
+            twins.id(), "two replicas with the same node ID are connected: " + twins.addresses());
       } else if (action instanceof BootstrapEffect.WakeAt at) {
         cancelBootstrapTimer =
             environment.schedule(
@@ -326,7 +331,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
     @Override
     public void onTooOld(NodeId witness, GroupWord.TooOld required) {
-      String subject = "the group, as " + witness + " says,";
+      String subject = "the group, according to " + witness + ",";
       String unsupported =
           levels.lack(required.featureLevel(), required.applicationLevel(), subject);
       if (unsupported != null) {

@@ -12,9 +12,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest start of each directory that this node has met (identity 11, 12): by it a restored
- * copy is told from the directory that it was taken of. Each is durable before a message of that
- * start passes, also of one that is no member: an entry may make it one at any time.
+ * Remembers the latest boot ID of each peer replica, to detect a peer that was restored from a copy
+ * (identity 11, 12).
+ *
+ * <p>A boot ID is made durable before any Raft message from that boot is accepted. This includes
+ * non-members, because a log entry can make them members at any time.
+ *
+ * <p>Owned by the handshake stage.
  */
 final class PeerBootRegistry {
   private final RaftStorage storage;
@@ -25,13 +29,13 @@ final class PeerBootRegistry {
   private final Map<Incarnation, StartPair> durable;
 
   /**
-   * Of one node; one thread.
+   * Loads the stored boot IDs.
    *
-   * @param background where files are written
-   * @param here hands a task back to the thread of this memory
-   * @param counts whether the membership in force names a directory: it is never forgotten; any
-   *     thread
-   * @param failed is told on that thread of a file that cannot be written
+   * @param background runs the file writes
+   * @param here queues a task for the handshake stage
+   * @param counts tests, on any thread, whether a replica is in the effective membership; members
+   *     are never evicted
+   * @param failed receives write failures on the handshake stage
    */
   PeerBootRegistry(
       RaftStorage storage,
@@ -47,14 +51,17 @@ final class PeerBootRegistry {
     this.durable = new LinkedHashMap<>(storage.remembered());
   }
 
-  /** The newest start seen of that directory. */
+  /** The latest boot ID seen from the replica, or null. */
   @Nullable StartPair of(Incarnation directory) {
     // The groups of a host directory overwrite one shared record, so each must check against it.
     StartPair shared = storage.sharedBootId(directory);
     return shared != null ? shared : durable.get(directory);
   }
 
-  /** Whether a start cannot follow the one that is remembered: it is a copy's. */
+  /**
+   * Whether the boot ID is older than the remembered one or conflicts with it, which indicates a
+   * restored copy.
+   */
   boolean isStale(Incarnation directory, StartPair start) {
     StartPair known = of(directory);
     return known != null
@@ -62,7 +69,10 @@ final class PeerBootRegistry {
             || (start.counter() == known.counter() && !start.equals(known)));
   }
 
-  /** Remembers a start that its owner has confirmed, then goes on: at once, or when durable. */
+  /**
+   * Stores a confirmed boot ID and runs {@code onDurable} once it is durable, unless it has been
+   * superseded.
+   */
   void remember(Incarnation directory, StartPair start, Runnable then) {
     if (start.equals(durable.get(directory))) {
       then.run();
@@ -78,7 +88,7 @@ final class PeerBootRegistry {
           () -> {
             durable.remove(forgotten);
             if (isStale(directory, start)) {
-              return; // while the disk was slow its owner has started again
+              return; // the peer restarted again during the write
             }
             durable.put(directory, start);
             then.run();

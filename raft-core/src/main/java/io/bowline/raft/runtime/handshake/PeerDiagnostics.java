@@ -25,7 +25,8 @@ public final class PeerDiagnostics {
   static final int MAX_FAILED_PEERS = 4 * Membership.MAX_MEMBERS;
 
   private static final String RESTORED_COPY =
-      ": it is a restored copy, which forgot what it promised; see docs/operations/copies.md";
+      ": it is a restored copy and may have lost votes and acknowledged entries; "
+          + "see docs/operations/copies.md";
 
   /** Two are kept because the reasons alternate when both sides reject the handshake. */
   private record RecentFailures(String latest, @Nullable String previous) {}
@@ -75,9 +76,9 @@ public final class PeerDiagnostics {
       return null;
     }
     return id
-        + " does not count: it answers with directory "
+        + " does not count as a member: it has incarnation "
         + actual
-        + ", the member is "
+        + ", but the membership lists "
         + member.incarnation();
   }
 
@@ -108,9 +109,9 @@ public final class PeerDiagnostics {
         + peer
         + " at "
         + remote.address()
-        + " started as "
+        + " has boot ID "
         + remote.start()
-        + " of a directory that was seen as "
+        + ", but the same replica was already seen with "
         + seen
         + RESTORED_COPY;
   }
@@ -123,7 +124,7 @@ public final class PeerDiagnostics {
         + remote.address()
         + " remembers "
         + remembered
-        + " of this directory, which its file does not hold (now it is "
+        + " of this replica, which is missing from its boot history (the current boot ID is "
         + now
         + ")"
         + RESTORED_COPY;

@@ -2,14 +2,12 @@ package io.bowline.raft.runtime.log;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * The memory of a host for the newest entries, lent in equal shares to its groups that do not rest.
- */
+/** Divides a host's tail cache memory equally among its non-quiescent groups. Thread-safe. */
 public final class CacheBudget {
   private final long bytes;
   private final AtomicInteger borrowers = new AtomicInteger();
 
-  /** So many bytes for all. */
+  /** Creates a budget with this total size. */
   public CacheBudget(long bytes) {
     this.bytes = bytes;
   }

@@ -6,8 +6,7 @@ import io.bowline.raft.storage.RaftStorage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands the state machine its next entries: from memory, or from the file when memory no longer
- * holds them. The one place that decides it.
+ * Reads committed entries for the apply stage from the tail cache, or from storage on a cache miss.
  */
 public final class CommittedEntryReader {
   private final TailCache tail;
@@ -19,11 +18,11 @@ public final class CommittedEntryReader {
   }
 
   /**
-   * Entries from {@code first} to at most {@code last}, which are committed; at least one, or null
-   * if the log no longer has them.
+   * Returns at least one committed entry from {@code first} up to {@code last}, or null if the log
+   * no longer contains {@code first}.
    *
-   * @param maxBytes more only if a single entry has more
-   * @throws StorageException if they cannot be read
+   * @param maxBytes the size limit, exceeded only if the first entry alone is larger
+   * @throws StorageException if the entries cannot be read
    */
   public @Nullable EntryBatch next(long first, long last, long maxBytes) throws StorageException {
     EntryBatch kept = tail.cut(first, last, maxBytes);

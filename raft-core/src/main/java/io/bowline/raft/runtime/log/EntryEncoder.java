@@ -9,15 +9,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A leader's entries as bytes. This is the one and only encoding: the same bytes go to the wire, to
- * every disk and into apply.
+ * Encodes a leader's new entries. Each entry is encoded once, and the same bytes are replicated,
+ * stored and applied.
  */
 public final class EntryEncoder {
   private static final long MOST_BYTES_OF_AN_ARRAY = 256 << 10;
 
   private EntryEncoder() {}
 
-  /** Much is cut into several arrays, so that none is a large object to the collector. */
+  /**
+   * Encodes proposals. A large batch is split across arrays to avoid humongous allocations in the
+   * garbage collector.
+   */
   public static EntryBatch encode(List<? extends Proposal> fresh, EntryId first, long time) {
     List<EntryBatch> parts = new ArrayList<>(1);
     int from = 0;
@@ -49,7 +52,7 @@ public final class EntryEncoder {
     return builder.build();
   }
 
-  /** A no-op or a membership. */
+  /** Encodes a no-op or membership entry. */
   public static EntryBatch encode(Effect.AppendOwn own) {
     byte[] payload = own.membership() == null ? new byte[0] : own.membership().encode();
     EntryType type = own.membership() == null ? EntryType.NO_OP : EntryType.MEMBERSHIP;

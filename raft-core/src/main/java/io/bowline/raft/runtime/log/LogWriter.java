@@ -21,10 +21,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log stage: whatever waits is written together, with one fsync, and reported as one. Writes
- * are issued in the order of their numbers, one group at a time, so a ballot is durable before any
- * entry behind it is even issued (durability O1, O2). A turn is one group: other nodes' writers
- * have theirs between two.
+ * The log stage. It writes queued entries as a group commit, with one fsync and one completion.
+ *
+ * <p>Writes are issued in sequence order, one group at a time, so a term and vote are durable
+ * before any later entry is issued (durability O1, O2). Each iteration issues one group, so that
+ * writers that share the executor are not starved.
+ *
+ * <p>The Raft stage queues writes. The log stage owns the write in progress.
  */
 public final class LogWriter extends Actor {
   private static final long MAX_GROUP_BYTES = 8 << 20;
@@ -34,20 +37,20 @@ public final class LogWriter extends Actor {
   private enum State {
     RESTING,
     WRITING,
-    /** A write failed or the storage threw: nothing is written any more (durability D-e). */
+    /** A write failed or the storage threw. No further write is issued (durability D-e). */
     FAILED,
     CLOSED
   }
 
-  /** How far the end of the node is here. */
+  /** The progress of closing the writer. */
   private enum End {
     NOT_YET,
     WANTED,
-    /** The storage knows, too: what waits for room there waits no longer. */
+    /** The storage has been asked to fail any write that is waiting for disk space. */
     TOLD
   }
 
-  /** The raft stage, as it hears of writes. */
+  /** Receives the results of writes on behalf of the Raft stage. */
   public interface Listener {
     void durable(long write);
 
@@ -55,11 +58,11 @@ public final class LogWriter extends Actor {
 
     void room(boolean available);
 
-    /** Up to that index the log is no longer here. */
+    /** Called after the entries up to this index have been removed from the log. */
     void compacted(long index);
   }
 
-  /** A ballot or entries. */
+  /** A queued write: a term and vote, entries, or a log reset after a snapshot. */
   private record Write(
       long number,
       @Nullable Ballot ballot,
@@ -78,15 +81,15 @@ public final class LogWriter extends Actor {
   private volatile long commitIndex;
   private volatile boolean lacksRoom;
 
-  /** Entries up to there may go; 0 when there is nothing to do. */
+  /** The index up to which to compact the log, or 0 if no compaction is pending. */
   private final AtomicLong compactTo = new AtomicLong();
 
   private volatile End end = End.NOT_YET;
   private volatile Runnable whenClosed = () -> {};
 
-  // Written by the log stage alone.
+  // Written only by the log stage.
   private volatile State state = State.RESTING;
-  private volatile long call; // the newest: a completion of an older one says nothing
+  private volatile long call; // completions of earlier storage calls are ignored
   private long lastNumber;
   private TimedEvent fsync = TimedEvent.NONE;
   private long groupIndex;
@@ -123,7 +126,10 @@ public final class LogWriter extends Actor {
     }
   }
 
-  /** From any thread: durability D-e, a disk that is full is no failed write; it is asked again. */
+  /**
+   * Handles a change in free space, on any thread. A full disk is polled instead of failing the
+   * write (durability D-e).
+   */
   private void room(@Nullable IOException lack) {
     lacksRoom = lack != null;
     listener.room(lack == null);
@@ -136,7 +142,10 @@ public final class LogWriter extends Actor {
     }
   }
 
-  /** From the raft stage, in the order of numbers; {@link #goOn} follows at the end of its turn. */
+  /**
+   * Queues a term and vote. The Raft stage queues writes in sequence order and then calls {@link
+   * #goOn}.
+   */
   public void saveBallot(long write, Ballot ballot) {
     waiting.add(new Write(write, ballot, null, null));
   }
@@ -145,15 +154,14 @@ public final class LogWriter extends Actor {
     waiting.add(new Write(write, null, entries, null));
   }
 
-  /** The log begins anew behind that snapshot. */
+  /** Queues a reset that discards the log and restarts it after the snapshot. */
   public void beginBehind(long write, SnapshotMeta snapshot) {
     waiting.add(new Write(write, null, null, snapshot));
   }
 
   /**
-   * Has it do what waits; from the raft stage or from a completion. Over a storage that only hands
-   * over it borrows that thread, but not to close: that may block, and only the raft stage asks for
-   * it.
+   * Starts the queued writes. If the storage's write calls never block, they run on the calling
+   * thread. Closing may block, so it always runs on the executor.
    */
   public void goOn() {
     if (borrows && end == End.NOT_YET) {
@@ -163,28 +171,31 @@ public final class LogWriter extends Actor {
     }
   }
 
-  /** A hint for the next block header; only what is durable here (durability O5). */
+  /**
+   * Sets the commit index hint for the next block header. It must be locally durable (durability
+   * O5).
+   */
   public void commitIndex(long index) {
     commitIndex = index;
   }
 
-  /** From any thread: up to there a snapshot holds what the log does. */
+  /** Requests compaction up to an index that a snapshot covers. Thread-safe. */
   public void compact(long upTo) {
     compactTo.accumulateAndGet(upTo, Math::max);
     wake();
   }
 
-  /** Whether a write is on its way to the disk; from any thread. */
+  /** Whether a write is in progress. Thread-safe. */
   public boolean isWriting() {
     return state == State.WRITING;
   }
 
-  /** The number of the newest call of the storage; from any thread. */
+  /** The sequence number of the latest storage call. Thread-safe. */
   public long issued() {
     return call;
   }
 
-  /** Closes the storage when what waits is written, and says so. */
+  /** Closes the storage after the queued writes, and then runs {@code whenClosed}. */
   public void close(Runnable whenClosed) {
     this.whenClosed = whenClosed;
     end = End.WANTED;
@@ -194,7 +205,7 @@ public final class LogWriter extends Actor {
   @Override
   public boolean hasWork() {
     return switch (state) {
-      case CLOSED -> false; // whatever is set late: a closed node is still
+      case CLOSED -> false; // ignore timers that fire after the close
       case WRITING -> roomSearch.isDue() || end == End.WANTED;
       case RESTING, FAILED ->
           !waiting.isEmpty()
@@ -209,7 +220,7 @@ public final class LogWriter extends Actor {
   public void turn() {
     if (roomSearch.take() && end == End.NOT_YET) {
       storage.seekRoom();
-      seekRoomLater(); // the storage tells of changes only
+      seekRoomLater(); // the storage reports only changes, so keep polling
     }
     if (end == End.WANTED) {
       end = End.TOLD;
@@ -232,13 +243,13 @@ public final class LogWriter extends Actor {
     } else if (compactTo.get() > 0) {
       compact();
     } else if (idle.take() && state == State.RESTING) {
-      // durability D-c: the small block that proves the last one durable, when nothing is to be
-      // written.
+      // When idle, write a small block that proves to recovery that the previous block was durable
+      // (durability D-c).
       issue(storage::idle, () -> {});
     }
   }
 
-  /** Only when no write waits. */
+  /** Compacts the log. Called only when no write is queued. */
   private void compact() {
     long upTo = compactTo.getAndSet(0);
     if (state == State.RESTING) {
@@ -258,7 +269,7 @@ public final class LogWriter extends Actor {
     }
   }
 
-  /** A ballot alone, or entries with those that wait behind them. */
+  /** Issues a write. Consecutive appends are combined; other writes are issued alone. */
   private void write(Write first) {
     long started = environment.nanoTime();
     lastNumber = first.number();
@@ -288,7 +299,10 @@ public final class LogWriter extends Actor {
     issue(done -> storage.append(group, commitIndex, done), () -> written(started));
   }
 
-  /** Takes the entries that wait next, if they fit into a group that has so many bytes. */
+  /**
+   * Dequeues the next append if it fits into a group that already has this size; otherwise returns
+   * null.
+   */
   private @Nullable EntryBatch nextOfGroup(long bytes) {
     Write next = waiting.peek();
     EntryBatch entries = next == null ? null : next.entries();
@@ -311,8 +325,8 @@ public final class LogWriter extends Actor {
   }
 
   /**
-   * The storage answers once, by completing or by throwing: nothing is left under way by half. It
-   * completes on this stage, within the call or in a task of its own.
+   * Starts a storage call. The storage either throws or completes it exactly once, on the log
+   * stage, during the call or in a later task.
    */
   private void issue(Consumer<Completion> write, Runnable durable) {
     long issued = nextCall();
@@ -338,7 +352,7 @@ public final class LogWriter extends Actor {
     return next;
   }
 
-  /** What was issued is over, whether its completion still comes or not. */
+  /** Halts the node and ignores any late completion of the write in progress. */
   @Override
   public void failed(Throwable cause) {
     nextCall();
@@ -346,7 +360,7 @@ public final class LogWriter extends Actor {
     node.halt(
         "the log stage threw "
             + cause
-            + ": the files are kept as they were last durable; restart the process",
+            + ": the files keep their last durable state; restart the process",
         cause);
   }
 }

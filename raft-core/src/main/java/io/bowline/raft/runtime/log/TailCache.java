@@ -10,11 +10,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest frames, in memory, in the batches in which they came. What is not durable yet is never
- * evicted. Of the rest stays what apply or a peer has yet to read, within the bound; and a little
- * more, for a peer that asks twice. What nobody reads is no good here: each collection copies it. A
- * reader that fell behind the bound is served from the file, and counts again once it is within
- * memory. Safe from any thread: the raft stage appends and cuts, the apply stage reads.
+ * Caches the newest log entries in the batches in which they were appended.
+ *
+ * <p>Entries that are not yet durable are never evicted. Durable entries stay, within the size
+ * limit, until the apply stage and all peers have read them. Only a small amount is kept beyond
+ * that, for retransmissions, because retained entries add garbage collection work. A reader that
+ * falls behind the cache reads from storage and retains nothing until it catches up.
+ *
+ * <p>Shared by the Raft and apply stages, under this object's lock.
  */
 public final class TailCache {
   private static final long READ_BYTES = 4 << 20;
@@ -25,7 +28,7 @@ public final class TailCache {
   private Readers readers = new Readers();
   private @Nullable CacheBudget budget;
 
-  /** A ring of batches; {@code size} of them from {@code head} on, without a gap in the indexes. */
+  /** A ring buffer of {@code size} batches with contiguous indexes, starting at {@code head}. */
   private @Nullable EntryBatch[] ring = new EntryBatch[64];
 
   private int head;
@@ -48,12 +51,14 @@ public final class TailCache {
     this.maxReadBytes = maxReadBytes;
   }
 
-  /** From now on it keeps no more than its share. */
+  /** Limits this cache to its share of the host's budget. */
   public synchronized void borrowsFrom(CacheBudget host) {
     budget = host;
   }
 
-  /** Appends; what stood at its first index and behind goes (§5.3). */
+  /**
+   * Appends the batch, replacing any entries at or after its first index (Raft paper, section 5.3).
+   */
   public synchronized void append(EntryBatch batch) {
     truncateFrom(batch.firstIndex());
     if (size > 0 && get(size - 1).lastIndex() + 1 != batch.firstIndex()) {
@@ -70,7 +75,7 @@ public final class TailCache {
     evict();
   }
 
-  /** Everything up to there may be read from the file. */
+  /** Records that entries up to this index can be read from storage and may be evicted. */
   public synchronized void durable(long index) {
     durableIndex = index;
     for (long[] next = undurable.peek();
@@ -81,17 +86,17 @@ public final class TailCache {
     evict();
   }
 
-  /** Apply has read up to there. */
+  /** Records that the apply stage no longer needs entries up to this index. */
   public synchronized void applied(long index) {
     appliedIndex = index;
     evict();
   }
 
-  /** The peers to which one leader sends: what they have yet to read stays. */
+  /** The send positions of a leader's peers. The cache retains the entries that they still need. */
   public final class Readers {
     private final Map<Peer, Long> nextIndexes = new LinkedHashMap<>();
 
-    /** That peer was sent everything up to there. */
+    /** Records that the peer has been sent all entries up to this index. */
     public void sent(Peer peer, long index) {
       synchronized (TailCache.this) {
         nextIndexes.put(peer, index + 1);
@@ -99,7 +104,7 @@ public final class TailCache {
     }
   }
 
-  /** For a leadership that begins, or none: nobody waits for the peers of the one before. */
+  /** Discards all peer positions and returns a new, empty set. Called when the role changes. */
   public synchronized Readers readers() {
     readers = new Readers();
     return readers;
@@ -143,7 +148,7 @@ public final class TailCache {
     }
   }
 
-  /** Whether a reader of the memory has not read that batch, the oldest, to its end. */
+  /** Whether the next entry for the apply stage or any peer is in the oldest batch. */
   private boolean isWanted(EntryBatch oldest) {
     if (wants(appliedIndex + 1, oldest)) {
       return true;
@@ -160,7 +165,7 @@ public final class TailCache {
     return next >= oldest.firstIndex() && next <= oldest.lastIndex();
   }
 
-  /** The whole log goes: a snapshot takes its place. */
+  /** Empties the cache, when a snapshot replaces the log or the node quiesces. */
   public synchronized void forget() {
     clear();
     undurable.clear();
@@ -235,7 +240,9 @@ public final class TailCache {
     return low;
   }
 
-  /** What waits for the disk, and so stays in memory whatever the bound. */
+  /**
+   * The size of the entries that are not durable yet, which stay in memory regardless of the limit.
+   */
   public synchronized long undurableBytes() {
     return undurableBytes;
   }

@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a node's events to those who follow it now: each in order, on the callback executor. Safe
- * from any thread.
+ * Delivers a node's events to its subscribers, in order, on the callback executor. A slow
+ * subscriber loses its oldest events and receives a {@code MISSED} event instead. Thread-safe.
  */
 public final class EventFeed {
   private static final int MOST_WAITING = 1_024;
@@ -23,7 +23,7 @@ public final class EventFeed {
     this.world = world;
   }
 
-  /** From now on, until what is returned is run. */
+  /** Subscribes to future events, and returns an action that unsubscribes. */
   public Runnable follow(Consumer<RaftEvent> hears) {
     Follower follower = new Follower(hears);
     followers.add(follower);
@@ -66,7 +66,7 @@ public final class EventFeed {
     private void drain() {
       for (RaftEvent next = next(); next != null; next = next()) {
         RaftEvent event = next;
-        world.foreign().call("a follower of events", () -> hears.accept(event));
+        world.foreign().call("an event subscriber", () -> hears.accept(event));
       }
     }
 

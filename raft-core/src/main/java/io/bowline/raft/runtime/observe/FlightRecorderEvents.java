@@ -13,8 +13,9 @@ import jdk.jfr.Threshold;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of the flight recorder. No class of an event is loaded before somebody records: that
- * would start the recorder's machinery in each process, and a runtime image need not have it.
+ * Defines the JDK Flight Recorder events. The event classes are loaded only once the recorder is
+ * initialized, because loading them would start it in every process, and a runtime image may lack
+ * {@code jdk.jfr}.
  */
 final class FlightRecorderEvents {
   private static final boolean IS_THERE = ModuleLayer.boot().findModule("jdk.jfr").isPresent();
@@ -27,7 +28,7 @@ final class FlightRecorderEvents {
         : TimedEvent.NONE;
   }
 
-  /** A class of its own, for to verify it loads the events. */
+  /** A separate class, because bytecode verification of this code loads the event classes. */
   private static final class Recorded {
     static TimedEvent begun(TimedEvent.Kind kind, NodeLogContext of) {
       OfNode event =
@@ -47,7 +48,7 @@ final class FlightRecorderEvents {
     }
   }
 
-  /** The part that all events have. */
+  /** The fields common to all events. */
   @Category("Bowline")
   @StackTrace(false)
   abstract static class OfNode extends Event implements TimedEvent {
@@ -117,7 +118,7 @@ final class FlightRecorderEvents {
 
   @Name("bowline.Snapshot")
   @Label("Snapshot")
-  @Description("A snapshot is written and read back")
+  @Description("Writing and verifying one snapshot")
   static final class Snapshot extends OfNode {
     @Label("Index")
     long index;

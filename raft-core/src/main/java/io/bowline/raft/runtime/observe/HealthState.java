@@ -4,21 +4,23 @@ import io.bowline.raft.runtime.exec.DeadlineTimer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges whether a node serves its group, from what it does and not from one flag. Each trouble has
- * a bound after which it shows, see docs/operations/health.md. Facts and the time go in, the
- * verdict comes out. Raft stage only.
+ * Decides whether a node is serving its group, from its leader, disk and apply progress. Callers
+ * supply the observations and the time. See docs/operations/health.md for how quickly each problem
+ * is detected.
+ *
+ * <p>Owned by the Raft stage.
  */
 public final class HealthState {
-  /** Why a node does not serve; in the order in which they are told. */
+  /** The reasons for not serving, in order of precedence. */
   public enum Trouble {
-    ENDED("it was closed or has halted"),
-    REMOVED("it was removed from its group"),
-    NO_LEADER("it knows no leader"),
-    CONTRADICTED("a leader would overwrite what is committed here"),
-    DISK_FULL("there is no room on its disk for another segment"),
-    DISK_STALLED("a write to its log has not come back for an election timeout"),
-    APPLY_STUCK("its state machine has not moved for an election timeout, and work waits for it"),
-    BEHIND("it has not yet applied what was committed when it started");
+    ENDED("the node was closed or has halted"),
+    REMOVED("the node was removed from its group"),
+    NO_LEADER("no leader is known"),
+    CONTRADICTED("a leader tried to overwrite committed entries"),
+    DISK_FULL("the disk has no space for another log segment"),
+    DISK_STALLED("a log write has not completed within an election timeout"),
+    APPLY_STUCK("the state machine has pending work but made no progress for an election timeout"),
+    BEHIND("the node has not yet applied the entries that were committed when it started");
 
     private final String meaning;
 
@@ -31,7 +33,7 @@ public final class HealthState {
     }
   }
 
-  /** Work that waits, and the last sign that it moves. */
+  /** Tracks how long a stage has had pending work without making progress. */
   private static final class Moves {
     private boolean waits;
     private long mark;
@@ -62,22 +64,22 @@ public final class HealthState {
   private long goal;
   private long lastApplied;
 
-  /** {@code patienceNanos} is an election timeout. */
+  /** Creates the state. The stall timeout is one election timeout. */
   public HealthState(long patienceNanos) {
     this.patienceNanos = patienceNanos;
   }
 
-  /** It was closed or has halted. */
+  /** Records that the node was closed or has halted. */
   public void ended() {
     ended = true;
   }
 
-  /** Its directory is no member any more (identity 17). */
+  /** Records that this replica was removed from the group (identity 17). */
   public void removed() {
     removed = true;
   }
 
-  /** Whether the leader is known, be it this node or another. */
+  /** Records whether a leader is known, which may be this node. */
   public void leader(boolean known) {
     knowsLeader = known;
   }
@@ -87,32 +89,37 @@ public final class HealthState {
     return !knowsLeader && !removed;
   }
 
-  /** A leader's message would break what is known here, or that is over (durability P4). */
+  /**
+   * Records whether a leader's message conflicts with locally committed entries (durability P4).
+   */
   public void contradicted(boolean now) {
     contradicted = now;
   }
 
-  /** There is room on the disk, or none. */
+  /** Records whether the disk has free space for the log. */
   public void room(boolean available) {
     full = !available;
   }
 
-  /** A write is under way or not; each has another number. */
+  /** Records whether a log write is in progress. A new write number counts as progress. */
   public void writes(boolean underWay, long number, long nowNanos) {
     disk.seen(underWay, number, nowNanos);
   }
 
-  /** So far it has applied, so far it could have, and whether anything waits for that stage. */
+  /**
+   * Records the applied index, the highest index that may be applied, and whether the apply stage
+   * has work.
+   */
   public void applies(long applied, long applicable, boolean workWaits, long nowNanos) {
     lastApplied = applied;
     apply.seen(workWaits, applied, nowNanos);
-    if (!goalIsSet && knowsLeader && applicable > 0) { // the first that is learnt since the start
+    if (!goalIsSet && knowsLeader && applicable > 0) { // first commit index since startup
       goalIsSet = true;
       goal = applicable;
     }
   }
 
-  /** Why it does not serve; null while it does. */
+  /** Why the node is not serving, or null if it is. */
   public @Nullable Trouble trouble(long nowNanos) {
     if (ended) {
       return Trouble.ENDED;
@@ -138,7 +145,7 @@ public final class HealthState {
     return goalIsSet && lastApplied >= goal ? null : Trouble.BEHIND;
   }
 
-  /** When the verdict may change although nothing is told. */
+  /** The next time at which a stall could be detected, or {@link DeadlineTimer#NEVER}. */
   public long nextLookNanos(long nowNanos) {
     return Math.min(next(disk, nowNanos), next(apply, nowNanos));
   }

@@ -4,8 +4,10 @@ import io.bowline.raft.runtime.exec.DeadlineTimer;
 import java.util.function.LongConsumer;
 
 /**
- * Says that no leader is known: once an election should have been over, and then each minute. Raft
- * stage.
+ * Triggers a warning when no leader has been known for three election timeouts (at least five
+ * seconds), and then once a minute.
+ *
+ * <p>Owned by the Raft stage.
  */
 public final class NoLeaderWarningTimer {
   private static final long SECOND = 1_000_000_000L;
@@ -18,13 +20,15 @@ public final class NoLeaderWarningTimer {
   private long sinceNanos;
   private long dueNanos;
 
-  /** {@code tell} hears for how many seconds. */
+  /** {@code warn} receives the number of seconds without a leader. */
   public NoLeaderWarningTimer(long electionTimeoutNanos, LongConsumer tell) {
     this.patienceNanos = Math.max(LEAST_NANOS, 3 * electionTimeoutNanos);
     this.tell = tell;
   }
 
-  /** After each turn; when it has something to say next. */
+  /**
+   * Warns if a warning is due. Returns the time of the next one, or {@link DeadlineTimer#NEVER}.
+   */
   public long look(boolean lacksLeader, long nowNanos) {
     if (lacksLeader && !isLeaderless) {
       sinceNanos = nowNanos;

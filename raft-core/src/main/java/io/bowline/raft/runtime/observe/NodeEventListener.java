@@ -6,34 +6,38 @@ import io.bowline.raft.model.NodeRole;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events that the runtime tells the layer above. Called on the raft stage, but for those of
- * snapshots, which may come from any thread; must not block.
+ * Receives the runtime's events on behalf of the public API. Methods must not block. Snapshot
+ * events may arrive on any thread; the others arrive on the Raft stage.
  */
 public interface NodeEventListener {
-  /** The role and leader that a node told last; read by any thread. */
+  /** An immutable view of a node's role, term and known leader. */
   record LeaderView(
       NodeRole role, long term, @Nullable NodeId leader, @Nullable String leaderAddress) {
     static final LeaderView NONE = new LeaderView(NodeRole.FOLLOWER, 0, null, null);
   }
 
-  /** Role, term or known leader changed; a node that ends leads nobody and knows no leader. */
+  /**
+   * The role, term or known leader changed. A stopping node reports a follower without a leader.
+   */
   void roleChanged(NodeRole role, long term, @Nullable NodeId leader);
 
-  /** Another membership is in force; the first one is told by the thread that makes the core. */
+  /**
+   * The effective membership changed. The first call comes from the thread that creates the core.
+   */
   void membershipChanged(Membership membership);
 
-  /** The membership at that index has removed this directory. */
+  /** The membership entry at this index removed this replica. */
   void removed(long index);
 
-  /** Whether the node serves its group, see docs/operations/health.md. */
+  /** Reports whether the node is serving its group. See docs/operations/health.md. */
   void serving(boolean serving);
 
-  /** A snapshot was taken here. */
+  /** This node took a snapshot. */
   void snapshotTaken(long index, long bytes);
 
-  /** The state machine has the state of a snapshot. */
+  /** The state machine was restored from the snapshot at this index. */
   void stateRestored(long index);
 
-  /** The node stopped for good, and why; its files are kept. */
+  /** The node halted because of a failure. Its files are left unchanged. */
   void halted(String reason, @Nullable Throwable cause);
 }

@@ -139,7 +139,7 @@ public final class NodeObserver {
 
   /** Called by the handshake stage. */
   public void onBootstrapped(Membership initial) {
-    log.info("the group is founded, this node is complete", "founding", FoundingId.of(initial));
+    log.info("group bootstrap is complete on this node", "founding", FoundingId.of(initial));
   }
 
   /** Called by the thread that creates the core, before the Raft stage steps it. */
@@ -152,7 +152,7 @@ public final class NodeObserver {
         "members",
         core.effective().describe(),
         "log",
-        last == compacted ? "empty behind " + last : (compacted + 1) + " to " + last,
+        last == compacted ? "empty after " + last : (compacted + 1) + " to " + last,
         "committed",
         core.commitIndex(),
         "segmentsRead",
@@ -219,15 +219,15 @@ public final class NodeObserver {
   }
 
   public void onTransferStarted(String reason) {
-    log.info("hands over the leadership: " + reason);
-    feed.tell(RaftEvent.Kind.LEADERSHIP, "hands over: " + reason);
+    log.info("starting leadership transfer: " + reason);
+    feed.tell(RaftEvent.Kind.LEADERSHIP, "starting leadership transfer: " + reason);
   }
 
   /** Warns that no leader is known. {@code voters} describes the connection to each other voter. */
   public void onLeaderless(long seconds, List<String> voters, boolean isVoter) {
     List<String> details = new ArrayList<>(voters);
     if (!isVoter) {
-      details.add("this node is no voter");
+      details.add("this node is not a voter");
     }
     details.add("see docs/operations/no-leader.md");
     warn("no leader for " + seconds + " s: " + String.join("; ", details));
@@ -250,7 +250,8 @@ public final class NodeObserver {
             + group
             + " at index "
             + index
-            + ": it serves nobody and may be stopped; see docs/operations/members.md");
+            + ": it no longer serves requests and can be stopped; see "
+            + "docs/operations/members.md");
     listener.removed(index);
     feed.tell(RaftEvent.Kind.MEMBERSHIP, "this node was removed at index " + index);
   }
@@ -269,9 +270,9 @@ public final class NodeObserver {
           boolean close = !reset.isSilent() || !transport.isAnsweredBy(peer.id());
           log.warn(
               null,
-              "streams of "
+              "streams to "
                   + peer.id()
-                  + (close ? " are ended: " : " stay for other groups: ")
+                  + (close ? " are being reset: " : " stay open for other groups: ")
                   + reset.reason(),
               "peer",
               peer);
@@ -287,25 +288,29 @@ public final class NodeObserver {
   }
 
   public void onDiskFull() {
-    warn("no room on the disk for another segment: proposals are refused until there is");
+    warn(
+        "the disk has no space for another log segment; proposals are refused until "
+            + "space is freed");
   }
 
   /** Called by the apply stage when only a leader's snapshot can restore the state machine. */
   public void onStateLost() {
-    warn("no snapshot of this node is whole, and its log begins later: it waits for a leader's");
+    warn(
+        "the log is compacted and no local snapshot is intact; waiting for a snapshot "
+            + "from the leader");
   }
 
   /** Reports why the node is not serving, or with null that it is serving. */
   public void onHealthChanged(HealthState.@Nullable Trouble current) {
     if (current == HealthState.Trouble.DISK_STALLED || current == HealthState.Trouble.APPLY_STUCK) {
-      warn("does not serve: " + current.meaning());
+      warn("not serving: " + current.meaning());
     }
     boolean diskProblem =
         current == HealthState.Trouble.DISK_FULL || current == HealthState.Trouble.DISK_STALLED;
     trouble = current;
     feed.tell(
         diskProblem ? RaftEvent.Kind.DISK : RaftEvent.Kind.HEALTH,
-        current == null ? "serves" : "does not serve: " + current.meaning());
+        current == null ? "serving" : "not serving: " + current.meaning());
     boolean serving = current == null;
     metrics.setServing(serving);
     guard.call("the transport", () -> transport.health(group, serving));

@@ -8,9 +8,11 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /**
- * The figures of a leader's peers, told four times a second at most: they need a picture of the
- * core, and a turn may take less than that costs. A node that leads no more tells zeros once, so
- * that an old lag does not stand there for ever. Raft stage.
+ * Publishes a leader's per-peer replication metrics at most four times a second, because building
+ * the core's status can cost more than a loop iteration. When replication to a peer stops, its
+ * metrics are reset to zero so that no stale lag remains.
+ *
+ * <p>Owned by the Raft stage.
  */
 public final class PeerMetricsSampler {
   private static final long PAUSE_NANOS = 250_000_000;
@@ -21,13 +23,13 @@ public final class PeerMetricsSampler {
   private boolean begun;
   private long toldAt;
 
-  /** {@code bytesFrom} says what the log holds from an index on. */
+  /** {@code bytesFrom} returns the size of the log from a given index onwards. */
   public PeerMetricsSampler(NodeMetrics metrics, LongUnaryOperator bytesFrom) {
     this.bytesFrom = bytesFrom;
     this.metrics = metrics;
   }
 
-  /** At the end of a turn. */
+  /** Samples the metrics if the interval has elapsed. Called after each loop iteration. */
   public void turned(long now, Supplier<CoreStatus> core) {
     if (!begun || now - toldAt >= PAUSE_NANOS) {
       begun = true;
@@ -58,7 +60,7 @@ public final class PeerMetricsSampler {
       case "probe" -> 1;
       case "replicate" -> 2;
       case "snapshot" -> 3;
-      default -> throw new AssertionError("no number for state " + state);
+      default -> throw new AssertionError("no metric value for replication state " + state);
     };
   }
 }

@@ -14,11 +14,13 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the refusals that callers were given, by their reason. Safe from any thread. */
+/**
+ * Counts refused requests by reason. Any thread may count; the Raft stage publishes the metrics.
+ */
 public final class RefusalCounters {
   private static final List<Class<?>> KINDS = List.of(Refusal.class.getPermittedSubclasses());
 
-  /** Such as {@code not_leader}. */
+  /** The metric tag for each refusal type, such as {@code not_leader}. */
   private static final List<String> REASONS =
       KINDS.stream()
           .map(
@@ -28,7 +30,7 @@ public final class RefusalCounters {
 
   private static final long TOLD_AGAIN_NANOS = 1_000_000_000L;
 
-  /** So many of a reason since the start, and the last of them. */
+  /** The number of refusals for one reason since startup, and the most recent one. */
   public record Sum(String reason, long count, Refusal last) {}
 
   private final AtomicLongArray counts = new AtomicLongArray(KINDS.size());
@@ -38,7 +40,7 @@ public final class RefusalCounters {
   private final LongSupplier clock;
   private volatile boolean any;
 
-  // Of the raft stage.
+  // Owned by the Raft stage.
   private final long[] measured = new long[KINDS.size()];
   private final Map<Integer, LogThrottle> throttles = new TreeMap<>();
 
@@ -47,7 +49,7 @@ public final class RefusalCounters {
     this.clock = clock;
   }
 
-  /** One more. */
+  /** Counts one refusal. */
   public void count(Refusal refusal) {
     int kind = KINDS.indexOf(refusal.getClass());
     last.lazySet(kind, refusal);
@@ -55,7 +57,7 @@ public final class RefusalCounters {
     any = true;
   }
 
-  /** Of each reason that was given. */
+  /** Returns the total for each reason that has occurred. */
   public List<Sum> sums() {
     List<Sum> sums = new ArrayList<>();
     for (int kind = 0; kind < KINDS.size(); kind++) {
@@ -67,7 +69,7 @@ public final class RefusalCounters {
     return sums;
   }
 
-  /** Tells those since the last time; once a turn. */
+  /** Publishes the refusals counted since the last call. Called once per loop iteration. */
   public void measure(NodeMetrics metrics) {
     if (any) {
       any = false;

@@ -14,23 +14,23 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots that a node writes, reads or sends now, and the newest one: for its status, and for
- * the log, which hears of what takes long every ten seconds. Safe from any thread.
+ * Tracks a node's newest snapshot and its snapshot operations in progress, for status queries. Logs
+ * the progress of long operations every ten seconds. Thread-safe.
  */
 public final class SnapshotProgress {
 
   private static final long EVERY_NANOS = 10_000_000_000L;
 
-  /** The newest snapshot; {@code tookNanos} is 0 where an earlier process took it. */
+  /** The newest snapshot. {@code tookNanos} is 0 if another process took it. */
   public record Newest(long index, long bytes, long atNanos, long tookNanos) {}
 
-  /** One of them, until {@link #end}. */
+  /** One snapshot operation, which is listed as in progress until {@link #end}. */
   public final class Work {
     private final Kind kind;
     private final @Nullable NodeId peer;
     private final long index;
     private final long total;
-    private volatile long done; // one thread at a time writes it
+    private volatile long done; // written by one thread at a time
     private long told;
 
     Work(Kind kind, @Nullable NodeId peer, long index, long total) {
@@ -40,7 +40,7 @@ public final class SnapshotProgress {
       this.total = total;
     }
 
-    /** Counts what is moved, before somebody else hears of it. */
+    /** Wraps a pace so that the bytes passing through it count as this operation's progress. */
     public SnapshotPace before(SnapshotPace next) {
       return bytes -> {
         long sum = done + bytes;
@@ -49,7 +49,7 @@ public final class SnapshotProgress {
       };
     }
 
-    /** A transfer is so far; with all of it, it is over. */
+    /** Sets the number of bytes transferred. The operation ends when it reaches the total. */
     public void reached(long bytes) {
       done = bytes;
       if (bytes < total) {
@@ -72,9 +72,9 @@ public final class SnapshotProgress {
       long now = done;
       String what = "snapshot: " + kind.name().toLowerCase(Locale.ROOT);
       if (now == told && peer != null) {
-        end(); // until the peer is heard again
+        end(); // listed again if the transfer resumes
       } else if (now == told) {
-        log.warn(null, what + " has stood still for 10 s", "index", index, "done", now);
+        log.warn(null, what + " has made no progress for 10 s", "index", index, "done", now);
       } else {
         log.info(what, "index", index, "peer", peer, "done", now, "total", total);
       }
@@ -102,7 +102,7 @@ public final class SnapshotProgress {
     this.events = events;
   }
 
-  /** It begins; {@code total} is 0 where nobody can say. */
+  /** Starts tracking an operation. {@code total} is its size in bytes, or 0 if unknown. */
   public Work begin(Kind kind, @Nullable NodeId peer, long index, long total) {
     Work begun = new Work(kind, peer, index, total);
     works.add(begun);
@@ -145,12 +145,12 @@ public final class SnapshotProgress {
     return newest;
   }
 
-  /** All that is done now. */
+  /** The operations in progress. */
   public List<SnapshotWork> underWay() {
     return works.stream().map(Work::picture).toList();
   }
 
-  /** The node ends. */
+  /** Stops logging progress. */
   public synchronized void stop() {
     stopped = true;
     cancel.run();

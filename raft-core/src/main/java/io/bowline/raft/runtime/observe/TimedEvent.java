@@ -1,24 +1,24 @@
 package io.bowline.raft.runtime.observe;
 
-/**
- * Something that takes time, for the JDK's flight recorder. One that is never ended is not shown.
- */
+/** A JDK Flight Recorder event with a duration. It is recorded only if {@link #end} is called. */
 public interface TimedEvent {
-  /** Nobody records. */
+  /** The no-op event used when recording is off. */
   TimedEvent NONE = (position, amount) -> {};
 
-  /** The kinds, each with the meaning of the numbers at its end. */
+  /** The event types. Each defines the arguments of {@link TimedEvent#end}. */
   enum Kind {
-    /** The term; 1 if this node has won, else 0. */
+    /** The position is the term; the amount is 1 if this node won, otherwise 0. */
     ELECTION,
-    /** The last index, or 0 for a ballot; bytes. */
+    /**
+     * The position is the last index, or 0 for a term and vote; the amount is the bytes written.
+     */
     FSYNC,
-    /** The last index; entries. */
+    /** The position is the last index; the amount is the number of entries. */
     APPLY,
-    /** The last index; bytes. */
+    /** The position is the last index; the amount is the size in bytes. */
     SNAPSHOT
   }
 
-  /** It is over; see {@link Kind}. */
+  /** Ends and records the event. {@link Kind} defines the arguments. */
   void end(long position, long amount);
 }

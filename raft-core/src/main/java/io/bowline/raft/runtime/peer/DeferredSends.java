@@ -7,9 +7,14 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Messages that are promises and wait for their write (durability O4). One that speaks for a term
- * that is over is dropped. Of several append replies of one replication that one fsync sets free,
- * only the last is sent: it says all that the others would.
+ * Holds messages such as votes and acknowledgements until the write that they depend on is durable
+ * (durability O4).
+ *
+ * <p>Held messages from an earlier term are dropped. If one fsync releases several successful
+ * append replies with the same peer, term and replication ID, only the last is sent, because it
+ * implies the others.
+ *
+ * <p>Owned by the Raft stage.
  */
 final class DeferredSends {
   private final List<Effect.Send> held = new ArrayList<>();
@@ -33,7 +38,7 @@ final class DeferredSends {
     term = current;
   }
 
-  /** All writes up to that one are durable. */
+  /** Sends the messages that depend on writes up to this number, which are now durable. */
   void durable(long write) {
     durableWrite = Math.max(durableWrite, write);
     if (held.isEmpty()) {
@@ -73,7 +78,7 @@ final class DeferredSends {
     return false;
   }
 
-  /** The node ends: no promise leaves any more. */
+  /** Discards all held messages. */
   void clear() {
     held.clear();
   }

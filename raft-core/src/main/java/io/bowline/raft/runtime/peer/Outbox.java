@@ -21,11 +21,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way out to other nodes: messages when their write is durable, entries out of memory or, for a
- * slow peer, out of the file. Raft stage, but for reading the file.
+ * Sends messages to peers, each after the write that it depends on is durable. Entries come from
+ * the tail cache or, for a lagging peer, from storage.
+ *
+ * <p>Owned by the Raft stage. Storage reads run on the background executor.
  */
 public final class Outbox {
-  /** A leader's term, or 0, and the peers that it sends to; made anew when the role changes. */
+  /**
+   * The term that this node leads, or 0, and its peers' cache positions. Replaced on each role
+   * change.
+   */
   private record Leadership(long term, TailCache.Readers readers) {}
 
   private final GroupId group;
@@ -39,7 +44,7 @@ public final class Outbox {
   private final DeferredSends held = new DeferredSends(send -> transmit(send.to(), send.message()));
   private Leadership leadership;
 
-  /** {@code raftStage} takes what is to be done there, from any thread. */
+  /** {@code raftStage} queues a result for the Raft stage, from any thread. */
   public Outbox(
       GroupId group,
       NodeId self,
@@ -59,7 +64,7 @@ public final class Outbox {
     this.leadership = new Leadership(0, tail.readers());
   }
 
-  /** Role, term or leader changed. */
+  /** Resets the leader state after a change of role, term or leader. */
   public void roleChanged(Effect.RoleChanged change) {
     long term = change.role() == NodeRole.LEADER ? change.term() : 0;
     leadership = new Leadership(term, tail.readers());
@@ -76,21 +81,24 @@ public final class Outbox {
   }
 
   /**
-   * A ballot of that term is being written: what speaks for an older one is dropped (durability
+   * Sets the term being persisted, so that held messages from earlier terms are dropped (durability
    * O4).
    */
   public void term(long current) {
     held.term(current);
   }
 
-  /** Sets messages free that waited for that write. */
+  /** Sends the messages that were waiting for writes up to this number. */
   public void durable(long write) {
     held.durable(write);
   }
 
   // ---- entries
 
-  /** Sends the entries that memory holds; the answer, or null if it comes later. */
+  /**
+   * Sends cached entries and returns the result for the core. On a cache miss, starts a background
+   * read and returns null.
+   */
   public @Nullable Input send(Effect.SendEntries ask) {
     EntryBatch batch = tail.cut(ask.firstIndex(), Long.MAX_VALUE, ask.maxBytes());
     if (batch != null) {
@@ -99,13 +107,16 @@ public final class Outbox {
     try {
       background.execute(() -> readBack(ask));
       return null;
-    } catch (RuntimeException e) { // nobody will read it: the core asks again by itself
-      foreign.tell("background work is refused: entries for a slow peer are asked for again", e);
+    } catch (RuntimeException e) { // the core retries after a failed send
+      foreign.tell("the background executor rejected a log read for a lagging peer; will retry", e);
       return failed(ask);
     }
   }
 
-  /** On the background stage. Whatever happens there is an answer: a peer waits for it. */
+  /**
+   * Reads entries in the background. Always posts a result, because replication to the peer waits
+   * for it.
+   */
   private void readBack(Effect.SendEntries ask) {
     TransferResult answer = new TransferResult.CoreInput(failed(ask));
     try {
@@ -113,20 +124,20 @@ public final class Outbox {
       answer = new TransferResult.EntriesRead(ask, read.isEmpty() ? null : read);
     } catch (StorageException e) {
       answer = new TransferResult.ReadFailed(ask, e);
-    } finally { // the stage for background work logs the error
+    } finally { // the background executor logs any other exception
       raftStage.accept(answer);
     }
   }
 
   /**
-   * Whether this node still leads the term in which those entries were asked for. A leader's log
-   * never shrinks in its term, so what was read is still what was asked for.
+   * Whether this node still leads the request's term. If so, the entries that were read are still
+   * valid, because a leader never overwrites its log.
    */
   public boolean isWanted(Effect.SendEntries ask) {
     return ask.term() == leadership.term();
   }
 
-  /** Sends what was read, if there was anything; the answer. */
+  /** Sends the batch and returns the result for the core. A null batch counts as a failed send. */
   public Input send(Effect.SendEntries ask, @Nullable EntryBatch batch) {
     if (batch != null) {
       Message message =
@@ -140,7 +151,10 @@ public final class Outbox {
     return failed(ask);
   }
 
-  /** Sends a part of a snapshot; the answer, or null if this node no longer leads that term. */
+  /**
+   * Sends a snapshot chunk and returns the result for the core, or null if this node no longer
+   * leads that term.
+   */
   public @Nullable Input send(TransferResult.ChunkRead part) {
     Effect.SendSnapshot ask = part.request();
     Message.SnapshotChunk chunk = part.chunk();
@@ -155,7 +169,7 @@ public final class Outbox {
     return new Input.SendFailed(ask.to(), ask.replication());
   }
 
-  /** A transport that throws has sent nothing. */
+  /** Sends a message, treating an exception from the transport as a failed send. */
   private boolean transmit(Peer to, Message message) {
     try {
       return transport.send(group, to, message);
@@ -165,7 +179,7 @@ public final class Outbox {
     }
   }
 
-  /** The node ends: nothing that waits leaves any more. */
+  /** Discards the messages that are waiting for a write. */
   public void stop() {
     held.clear();
   }

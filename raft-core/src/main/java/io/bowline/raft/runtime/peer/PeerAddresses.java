@@ -16,8 +16,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The addresses of each member: the one that the membership in force names, and others at which it
- * may be tried. The transport is told of each change.
+ * Keeps the transport's list of peer addresses up to date, from the effective membership,
+ * configured address hints and nodes that are being added.
+ *
+ * <p>Owned by the Raft stage once the core has started. The membership is readable from any thread.
  */
 public final class PeerAddresses {
   private final GroupId group;
@@ -27,15 +29,15 @@ public final class PeerAddresses {
   private final @Nullable Membership hints;
   private volatile Membership membership;
 
-  /** Nodes that shall become members, and where they are said to be. */
+  /** Nodes that a membership change is about to add, with their requested addresses. */
   private List<ProspectiveMember> sought = List.of();
 
   private boolean dialsNobody;
 
   /**
-   * Tells nobody yet.
+   * Creates the list without notifying the transport.
    *
-   * @param hints a membership that says where else members may be reached; null for none
+   * @param hints a membership with alternative addresses for the members, or null
    */
   public PeerAddresses(
       GroupId group,
@@ -52,43 +54,43 @@ public final class PeerAddresses {
     this.hints = hints;
   }
 
-  /** The membership in force. Any thread. */
+  /** The effective membership. Thread-safe. */
   public Membership membership() {
     return membership;
   }
 
-  /** Whether that directory is one of those that the membership in force names. Any thread. */
+  /** Whether the replica is in the effective membership. Thread-safe. */
   public boolean counts(Incarnation directory) {
     return membership.members().stream().anyMatch(m -> directory.equals(m.incarnation()));
   }
 
-  /** Whether this node is a voter by it. Any thread. */
+  /** Whether this node is a voter in the effective membership. Thread-safe. */
   public boolean votes() {
     Member own = membership.member(self);
     return own != null && own.role().votes();
   }
 
-  /** The address of a member; null if it is none. */
+  /** The member's address, or null if the ID is not a member. */
   public @Nullable String of(@Nullable NodeId id) {
     Member member = id == null ? null : membership.member(id);
     return member == null ? null : member.address();
   }
 
-  /** Raft stage: these are dialled too, in place of those before. */
+  /** Replaces the prospective members, which are dialled in addition to the members. */
   public void lookFor(List<ProspectiveMember> nodes) {
     sought = nodes;
     tell(membership);
   }
 
-  /** Raft stage: this directory was removed. */
+  /** Permanently stops dialling peers, because this replica was removed. */
   public void dialNobody() {
     dialsNobody = true;
     tell(membership);
   }
 
   /**
-   * From now on this membership is in force. An id has one connection: where two directories bear
-   * it, the one that comes is tried before the one that goes (identity 18).
+   * Sets the effective membership and updates the transport. There is one connection per node ID,
+   * so during a replacement the new replica's address is tried before the old one's (identity 18).
    */
   public void tell(Membership effective) {
     membership = effective;

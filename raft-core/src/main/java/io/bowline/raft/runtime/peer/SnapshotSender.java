@@ -21,21 +21,22 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's snapshots on their way to peers that need one. Each stays, and the log behind it, as
- * long as it is sent; one that nobody asked for lately is let go. Safe from any thread; blocks in
- * the disk.
+ * Reads snapshot chunks for the peers that a leader is catching up. An open transfer pins its
+ * snapshot and the log after it, so idle transfers are closed.
+ *
+ * <p>Thread-safe. Methods block on disk I/O, so the Raft stage must not call them.
  */
 final class SnapshotSender {
-  /** So long a member that is sent one may be silent. */
+  /** A transfer is closed after this long without a chunk request. */
   static final long LATELY_NANOS = 30_000_000_000L;
 
   private static final long FIRST_PAUSE_NANOS = 10_000_000_000L;
   private static final int MOST_DOUBLINGS = 6;
 
-  /** One that is open, and when it was read last. */
+  /** An open transfer and the time of its last read. */
   private record Sending(SnapshotReader reader, SnapshotProgress.Work work, long usedAt) {}
 
-  /** So often in a row it was given up; not before that time it is tried again. */
+  /** The backoff after aborted transfers: how often it has doubled, and when it ends. */
   private record GivenUp(int times, long retryAt) {}
 
   private final NodeId self;
@@ -47,7 +48,7 @@ final class SnapshotSender {
   private final Map<Peer, GivenUp> givenUp = new LinkedHashMap<>();
   private long askedAt;
 
-  /** {@code take} has a snapshot taken, which is there some time later. */
+  /** {@code requestSnapshot} asks the apply stage to take a snapshot asynchronously. */
   SnapshotSender(
       NodeId self,
       SnapshotFiles files,
@@ -63,9 +64,10 @@ final class SnapshotSender {
   }
 
   /**
-   * The chunk that is asked for, or the first one of the newest; null if there is none now.
+   * Reads the requested chunk, or the first chunk of the newest snapshot if the requested snapshot
+   * is unusable. Returns null if nothing can be sent now.
    *
-   * @throws IOException if it cannot be read, or is not whole
+   * @throws IOException if the chunk is unreadable or corrupt
    */
   synchronized Message.@Nullable SnapshotChunk part(Effect.SendSnapshot ask) throws IOException {
     boolean unused = letGoIdle();
@@ -93,7 +95,7 @@ final class SnapshotSender {
         chunk);
   }
 
-  /** How far that peer is; over when it has all of it. */
+  /** Updates the transfer's progress, starting a new operation if the snapshot has changed. */
   private SnapshotProgress.Work work(
       @Nullable Sending before, SnapshotReader reader, Effect.SendSnapshot ask) {
     SnapshotProgress.Work work =
@@ -117,7 +119,10 @@ final class SnapshotSender {
     return open(ask);
   }
 
-  /** The offset is of the snapshot that the peer names: another one may be shorter than that. */
+  /**
+   * Whether the snapshot satisfies the request. The offset applies only to the snapshot that the
+   * request names.
+   */
   private static boolean serves(SnapshotReader reader, Effect.SendSnapshot ask) {
     return reader.meta().last().index() >= ask.atLeast() && offsetIn(reader, ask) <= reader.bytes();
   }
@@ -126,7 +131,10 @@ final class SnapshotSender {
     return reader.meta().id().equals(ask.id()) ? ask.offset() : 0;
   }
 
-  /** The one that the peer has begun to take, if it is still there; else the newest. */
+  /**
+   * Opens the snapshot that the peer has started to receive if it is still usable, otherwise the
+   * newest.
+   */
   private @Nullable SnapshotReader open(Effect.SendSnapshot ask) {
     List<EntryId> kept = files.kept();
     for (int i = kept.size() - 1; i >= 0; i--) {
@@ -153,7 +161,10 @@ final class SnapshotSender {
     }
   }
 
-  /** What rotted here counts for nothing from now on: the next part is another one's. */
+  /**
+   * Reads a chunk. On failure, marks the snapshot as corrupt so that the next request uses another
+   * one.
+   */
   private Payload chunk(SnapshotReader reader, long offset) throws IOException {
     try {
       return reader.chunk(offset);
@@ -164,7 +175,10 @@ final class SnapshotSender {
     }
   }
 
-  /** None that is whole holds what the peer needs. */
+  /**
+   * Requests a snapshot, at most every ten seconds, because no intact one is recent enough for the
+   * peer.
+   */
   private void takeOne() {
     long now = environment.nanoTime();
     if (now - askedAt >= FIRST_PAUSE_NANOS) {
@@ -174,10 +188,10 @@ final class SnapshotSender {
   }
 
   /**
-   * The log behind that index grows too long: a member that is sent a snapshot of it gets another
-   * one, after a pause that doubles each time.
+   * Aborts one transfer of a snapshot at or below the index, because it pins too much log. The peer
+   * is retried with exponential backoff.
    *
-   * @return that member; null if none is sent one
+   * @return the peer, or null if there is no such transfer
    */
   synchronized @Nullable NodeId letGo(long index) {
     boolean unused = letGoIdle();
@@ -196,7 +210,7 @@ final class SnapshotSender {
     return null;
   }
 
-  /** A member that has not asked lately keeps nothing back; whether another one still does. */
+  /** Closes idle transfers, and returns whether any transfer is still open. */
   synchronized boolean letGoIdle() {
     long unusedSince = environment.nanoTime() - LATELY_NANOS;
     for (Iterator<Map.Entry<Peer, Sending>> all = sending.entrySet().iterator(); all.hasNext(); ) {
@@ -210,7 +224,7 @@ final class SnapshotSender {
     return !sending.isEmpty();
   }
 
-  /** The node ends. */
+  /** Closes all transfers. */
   synchronized void close() {
     sending.values().forEach(SnapshotSender::close);
     sending.clear();
@@ -225,7 +239,7 @@ final class SnapshotSender {
     try {
       reader.close();
     } catch (IOException e) {
-      // it was only read: nothing depends on it
+      // Ignored: the file was only read, so no data can be lost.
     }
   }
 }

@@ -22,8 +22,11 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Snapshots between this disk and other nodes, chunk by chunk. Of each transfer one chunk is in
- * memory here. Whatever fails is asked for again, by the leader that sends.
+ * Sends and receives snapshots, with one chunk per transfer in memory. The sending leader retries
+ * after any failure.
+ *
+ * <p>Called by the Raft stage; disk I/O runs on the background and {@code STATE} executors. {@link
+ * #takes} guards the receiving state, and this object's lock guards the cleanup timer.
  */
 public final class SnapshotTransfer {
   private final @Nullable SnapshotFiles files;
@@ -38,10 +41,10 @@ public final class SnapshotTransfer {
   private final Runnable onReceived;
   private final Consumer<TransferResult> raftStage;
 
-  /** Whether a chunk is being kept, or all of them are being read back. */
+  /** Set while a chunk is being stored or a received snapshot is being verified. */
   private final AtomicBoolean takes = new AtomicBoolean();
 
-  /** The snapshot that comes, owned by the caller that {@link #takes} it. */
+  /** The snapshot being received. Accessed only while {@link #takes} is held. */
   private @Nullable SnapshotId coming;
 
   private SnapshotProgress.@Nullable Work work;
@@ -52,8 +55,8 @@ public final class SnapshotTransfer {
   private boolean stopped;
 
   /**
-   * {@code raftStage} takes what is to be done there, from any thread; {@code files} is null where
-   * state machine or storage have no snapshots.
+   * {@code raftStage} queues a result for the Raft stage, from any thread. {@code files} is null if
+   * the state machine or the storage does not support snapshots.
    */
   public SnapshotTransfer(
       NodeId self,
@@ -79,9 +82,11 @@ public final class SnapshotTransfer {
     this.raftStage = raftStage;
   }
 
-  // ---- to a peer
+  // ---- sending
 
-  /** Reads the chunk and hands it to the raft stage, when it is time for so many bytes more. */
+  /**
+   * Reads a chunk in the background, and passes it to the Raft stage when the rate limit allows.
+   */
   public void send(Effect.SendSnapshot ask) {
     Runnable reading =
         () -> {
@@ -99,8 +104,8 @@ public final class SnapshotTransfer {
     tidyLater();
     try {
       background.execute(reading);
-    } catch (RuntimeException e) { // nobody will read it: the core asks again by itself
-      foreign.tell("background work is refused: a snapshot is sent later", e);
+    } catch (RuntimeException e) { // the core retries after a failed send
+      foreign.tell("the background executor rejected a snapshot read; will retry", e);
       raftStage.accept(new TransferResult.ChunkRead(ask, null));
     }
   }
@@ -113,20 +118,22 @@ public final class SnapshotTransfer {
     try {
       return from.part(ask);
     } catch (IOException e) {
-      foreign.tell("a snapshot cannot be sent: it is tried again", e);
+      foreign.tell("failed to read a snapshot for a peer; will retry", e);
       return null;
     }
   }
 
-  // ---- from a leader
+  // ---- receiving
 
-  /** Keeps a chunk that came; one that comes while another is being kept comes again. */
+  /**
+   * Stores a received chunk. If another is being stored, drops this one, and the leader resends it.
+   */
   public void store(Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     SnapshotFiles into = files;
     if (into == null) {
       foreign.tell(
-          "a leader sends a snapshot, and the state machine cannot be restored: implement"
-              + " Snapshottable",
+          "the leader sent a snapshot, but the state machine cannot be restored: "
+              + "implement Snapshottable",
           new IOException("dropped"));
       return;
     }
@@ -139,7 +146,8 @@ public final class SnapshotTransfer {
       background.execute(() -> store(into, from, chunk));
     } catch (RuntimeException e) {
       takes.set(false);
-      foreign.tell("background work is refused: a leader's snapshot comes again", e);
+      foreign.tell(
+          "the background executor rejected a snapshot chunk; the leader will resend it", e);
     }
   }
 
@@ -154,7 +162,7 @@ public final class SnapshotTransfer {
                   from.from(), from.term(), from.replication(), chunk.id(), offset)));
       isAll = offset == chunk.size();
     } catch (IOException e) {
-      foreign.tell("a leader's snapshot cannot be kept: it comes again", e);
+      foreign.tell("failed to store a snapshot chunk; the leader will resend it", e);
     } finally {
       takes.set(isAll);
     }
@@ -176,7 +184,7 @@ public final class SnapshotTransfer {
     known.reached(offset);
   }
 
-  /** All of it is read back before it counts, which takes its time. */
+  /** Verifies a fully received snapshot, which can be slow, and then reports it to the core. */
   private void complete(
       SnapshotFiles into, Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     try {
@@ -192,9 +200,12 @@ public final class SnapshotTransfer {
     }
   }
 
-  // ---- what is open for them
+  // ---- cleanup
 
-  /** A transfer that is over, or that nobody goes on with, must not hold files, memory and log. */
+  /**
+   * Schedules a cleanup, so that finished or abandoned transfers release their files, memory and
+   * log.
+   */
   private synchronized void tidyLater() {
     if (!tidies && !stopped) {
       tidies = true;
@@ -221,11 +232,12 @@ public final class SnapshotTransfer {
     }
   }
 
-  // ---- the log behind them
+  // ---- log retention
 
   /**
-   * The index up to which the log may go: what is being sent keeps what stands behind it, or its
-   * receiver would need another snapshot at once. But not without end.
+   * Returns the index up to which the log may be compacted. A transfer pins the entries after its
+   * snapshot, because the receiver would otherwise need another snapshot immediately. Transfers
+   * that pin more than {@code maxPinnedLogBytes} are aborted.
    */
   public long compactable(SnapshotFiles files, LongUnaryOperator logBytesBehind) {
     SnapshotSender open = outlet;
@@ -239,18 +251,18 @@ public final class SnapshotTransfer {
         break;
       }
       foreign.tell(
-          "a snapshot that is being sent kept more than maxPinnedLogBytes="
+          "a snapshot transfer pinned more than maxPinnedLogBytes="
               + maxPinnedLogBytes
-              + " of log: "
+              + " of log and was aborted; "
               + gone
-              + " is sent another one later",
-          new IOException("given up"));
+              + " will be sent another snapshot later",
+          new IOException("snapshot transfer aborted"));
       needed = files.neededFrom();
     }
     return needed;
   }
 
-  /** The node ends. */
+  /** Cancels the cleanup timer and closes the outgoing transfers. */
   public void stop() {
     synchronized (this) {
       stopped = true;

@@ -126,7 +126,8 @@ public final class AdminRequests {
   /** Registers the request and returns its core input, or refuses it and returns null. */
   public @Nullable Input start(Request request, boolean bootstrapped, Supplier<CoreStatus> status) {
     if (stopReason != null || !bootstrapped) {
-      String reason = stopReason != null ? stopReason : "the group is not founded here";
+      String reason =
+          stopReason != null ? stopReason : "group bootstrap has not completed on this node";
       callbacks.execute(() -> request.refuse(reason));
       return null;
     }

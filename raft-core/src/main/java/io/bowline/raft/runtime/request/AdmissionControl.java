@@ -10,9 +10,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the calls that one node has taken on: proposals until they are applied here and told,
- * reads until they are answered. Over a bound the next call is refused, and told which bound; the
- * first that ends makes room. Safe from any thread; one update a batch.
+ * Limits the number and size of a node's outstanding requests. A proposal counts until it is
+ * applied locally and its caller is notified; a read counts until it is answered. A request over a
+ * limit is refused with the name of that limit.
+ *
+ * <p>Shared by all stages. The counters are atomic and updated per batch.
  */
 public final class AdmissionControl {
   private final RuntimeConfig config;
@@ -34,12 +36,12 @@ public final class AdmissionControl {
     this.shares = new FairShareLimiter(config, mostWaitNanos);
   }
 
-  /** How fast apply is: its stage keeps it, admission asks it. */
+  /** The apply delay estimator, which the apply stage updates and admission consults. */
   public ApplyDelayEstimator pace() {
     return pace;
   }
 
-  /** Takes so many proposals, or says why not. */
+  /** Reserves capacity for proposals and returns null, or returns the refusal. */
   public @Nullable Refusal proposals(int count, long held) {
     Refusal refusal = taken(proposals, count, "maxPendingProposals", config.maxPendingProposals());
     if (refusal != null) {
@@ -57,7 +59,7 @@ public final class AdmissionControl {
     return refusal;
   }
 
-  /** Takes so many reads, or says why not. */
+  /** Reserves capacity for reads and returns null, or returns the refusal. */
   public @Nullable Refusal reads(int count, long held) {
     Refusal refusal = taken(reads, count, "maxWaitingReads", config.maxWaitingReads());
     if (refusal != null) {
@@ -84,7 +86,10 @@ public final class AdmissionControl {
     return new Refusal.Overloaded(limit, allowed, now - count);
   }
 
-  /** One call alone is always taken: its size has a bound of its own. */
+  /**
+   * Reserves bytes. A sole outstanding request may exceed the limit, because its size is limited
+   * separately.
+   */
   private @Nullable Refusal taken(int count, long held) {
     long now = bytes.addAndGet(held);
     if (now <= config.maxUncommittedBytes() || (count == 1 && now == held)) {
@@ -95,9 +100,10 @@ public final class AdmissionControl {
   }
 
   /**
-   * Judges calls that were just taken by their callers' shares, and gives them back if it refuses.
+   * Checks newly admitted requests against their callers' fair shares. On refusal, releases their
+   * capacity.
    *
-   * @param inMailbox calls that wait for the raft stage, with these
+   * @param inMailbox the number of requests queued for the Raft stage, including these
    */
   public @Nullable Refusal shared(List<? extends PendingRequest> calls, int inMailbox) {
     boolean isCrowded =
@@ -119,12 +125,14 @@ public final class AdmissionControl {
     return refusal;
   }
 
-  /** These have found a bound reached. */
+  /**
+   * Records the callers of requests refused at a limit, so that capacity is kept for their retries.
+   */
   public void turnedAway(List<? extends PendingRequest> calls) {
     shares.turnedAway(calls, clock.getAsLong());
   }
 
-  /** These are over. */
+  /** Releases the capacity of finished requests. */
   void giveBack(int proposalCount, int readCount, long held) {
     if (proposalCount != 0) {
       proposals.addAndGet(-proposalCount);
@@ -135,18 +143,18 @@ public final class AdmissionControl {
     bytes.addAndGet(-held);
   }
 
-  /** One call is over. */
+  /** Releases the capacity of one finished request. */
   void giveBack(PendingRequest call) {
     boolean isProposal = call instanceof Proposal;
     giveBack(isProposal ? 1 : 0, isProposal ? 0 : 1, call.heldBytes());
   }
 
-  /** There was no room for a peer's message. */
+  /** Counts a peer message that was dropped because the mailbox was full. */
   public void dropped() {
     dropped.incrementAndGet();
   }
 
-  /** Tells what is held and what was dropped, if that has changed; one thread, once a turn. */
+  /** Publishes the metrics that have changed. Called by the Raft stage once per iteration. */
   public void measure(NodeMetrics metrics) {
     long now = bytes.get();
     if (now != measuredBytes) {

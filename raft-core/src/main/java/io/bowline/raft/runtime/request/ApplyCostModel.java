@@ -1,24 +1,28 @@
 package io.bowline.raft.runtime.request;
 
 /**
- * The cost of a turn of the state machine: a part that each turn has, such as the commit of a
- * transaction, and a part for each entry. A line through the turns of late tells them apart; of the
- * mean alone, a machine whose commit takes 25 ms would be given two entries a turn for ever. The
- * apply stage writes; anybody reads.
+ * Estimates the time to apply a batch as a fixed cost, such as a transaction commit, plus a cost
+ * per entry.
+ *
+ * <p>An exponentially weighted linear regression over recent batches separates the two. With only
+ * the mean cost per entry, a state machine whose commit takes 25 ms would be stuck at two entries
+ * per batch.
+ *
+ * <p>Written by the apply stage and readable from any thread.
  */
 final class ApplyCostModel {
   private static final int FEW = 64;
   private static final int MOST_GROWTH = 16;
 
-  /** How much of the older turns still counts at the next one. */
+  /** The factor by which each new sample reduces the weight of earlier samples. */
   private static final double KEPT = 15 / 16.0;
 
-  /** Turns that differ by less say nothing of what an entry costs. */
+  /** The minimum relative variance in batch size that the regression needs. */
   private static final double LEAST_SPREAD = 1e-3;
 
   private final long turnNanos;
 
-  // Sums over the turns of late.
+  // Weighted sums over recent batches.
   private double turns;
   private double entries;
   private double squares;
@@ -29,12 +33,12 @@ final class ApplyCostModel {
   private volatile double nanosEach;
   private volatile long fits = FEW;
 
-  /** {@code turnNanos} is how long one is meant to take. */
+  /** Creates a model that sizes batches to take the given time. */
   ApplyCostModel(long turnNanos) {
     this.turnNanos = turnNanos;
   }
 
-  /** A turn of so many entries took so long. */
+  /** Records a batch's entry count and its duration in nanoseconds. */
   void add(long count, long took) {
     turns = turns * KEPT + 1;
     entries = entries * KEPT + count;
@@ -45,7 +49,7 @@ final class ApplyCostModel {
     if (spread < LEAST_SPREAD * entries * entries) {
       nanosATurn = 0;
       nanosEach = nanos / entries;
-      long least = count == 1 ? 2 : 1; // two at a time will tell
+      long least = count == 1 ? 2 : 1; // try two entries, to expose a fixed cost
       fits = Math.max(least, fitting((double) turnNanos, count));
     } else {
       double each = (turns * products - entries * nanos) / spread;
@@ -55,18 +59,21 @@ final class ApplyCostModel {
     }
   }
 
-  /** Entries that take that time; not at once many more than there were. */
+  /** The number of entries that fit into the time, with limited growth over the last batch. */
   private long fitting(double time, long count) {
     long most = MOST_GROWTH * Math.max(FEW, count);
     return nanosEach * most <= time ? most : Math.max(1, (long) (time / nanosEach));
   }
 
-  /** How many entries the next turn may take: half of its time, at least, is theirs. */
+  /**
+   * The entry limit for the next batch, sized so that the fixed cost is at most about half of its
+   * time.
+   */
   long fits() {
     return fits;
   }
 
-  /** How long so many entries take, in as many turns as they need. */
+  /** Estimates the nanoseconds to apply this many entries, over as many batches as they need. */
   double of(long count) {
     return nanosEach * count + nanosATurn * Math.ceil((double) count / fits);
   }

@@ -4,18 +4,24 @@ import io.bowline.raft.model.Refusal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recent speed of the apply stage, and from it how long a new call would wait. A call that
- * would be out of time when its turn comes is better refused than taken: a refusal is certain. The
- * apply stage writes; anybody reads.
+ * Estimates from recent throughput how long a new request would wait for the apply stage. A request
+ * that is likely to time out is refused up front, because a refusal is a definite outcome and a
+ * timeout is not.
+ *
+ * <p>The apply stage records the timings, the Raft stage sets the target index, and any thread may
+ * query.
  */
 public final class ApplyDelayEstimator {
-  /** So many may always wait: without them nobody would learn that apply is fast again. */
+  /**
+   * The cost estimate always admits this many requests, so that a recovery in speed can be
+   * observed.
+   */
   private static final int LEAST_WAITING = 8;
 
   private static final long TURN_NANOS = 50_000_000L;
   private static final long NOT_BUSY = Long.MIN_VALUE;
 
-  /** The cost of one piece, of late: time and pieces of the newest stretch of work. */
+  /** A decaying average of the time per entry or query. */
   private final class Cost {
     private long busyNanos;
     private long pieces;
@@ -30,7 +36,7 @@ public final class ApplyDelayEstimator {
         pieces = (pieces + 1) / 2;
       }
       nanosEach = (double) busyNanos / pieces;
-      isKnown = busyNanos > mostWaitNanos / 8; // less is chance: a first call, one collection
+      isKnown = busyNanos > mostWaitNanos / 8; // a shorter sample may be warm-up or a GC pause
     }
 
     double of(long count) {
@@ -52,17 +58,17 @@ public final class ApplyDelayEstimator {
     this.mostWaitNanos = mostWaitNanos;
   }
 
-  /** Everything up to there waits for apply. */
+  /** Sets the index that the apply stage must reach. */
   public void target(long index) {
     target = index;
   }
 
-  /** The state machine is called. */
+  /** Records the start of a state machine call. */
   public void begins(long nowNanos) {
     busySince = nowNanos;
   }
 
-  /** It returned from so many entries, up to {@code lastApplied}. */
+  /** Records that the state machine applied {@code count} entries, up to {@code lastApplied}. */
   public void applied(int count, long lastApplied, long nowNanos) {
     entries.add(nowNanos - busySince, count);
     turns.add(count, nowNanos - busySince);
@@ -70,13 +76,13 @@ public final class ApplyDelayEstimator {
     busySince = NOT_BUSY;
   }
 
-  /** A snapshot took the place of everything up to there. */
+  /** Records that a snapshot advanced the applied index. */
   public void restored(long index) {
     applied = index;
     busySince = NOT_BUSY;
   }
 
-  /** It returned from so many queries; none if all of them had ended. */
+  /** Records that the state machine answered {@code count} queries, which may be zero. */
   void answered(int count, long nowNanos) {
     if (count > 0) {
       queries.add(nowNanos - busySince, count);
@@ -84,7 +90,9 @@ public final class ApplyDelayEstimator {
     busySince = NOT_BUSY;
   }
 
-  /** Why a call that comes behind so many should not be taken; null if it will be in time. */
+  /**
+   * Returns a refusal if the estimated wait with this backlog exceeds the limit, otherwise null.
+   */
   @Nullable Refusal refusal(int proposals, int reads, long nowNanos) {
     long behind = Math.max(proposals, target - applied);
     double wait = Math.min(entries.of(behind), turns.of(behind)) + queries.of(reads);
@@ -104,17 +112,17 @@ public final class ApplyDelayEstimator {
         "applyBacklogMillis", mostWaitNanos / 1_000_000, (long) (wait / 1_000_000));
   }
 
-  /** The wait that {@link #refusal} has found last, if that was over half of the most; else 0. */
+  /** The last estimate by {@link #refusal} if it exceeded half of the limit, otherwise 0. */
   long longWaitNanos() {
     return longWaitNanos;
   }
 
-  /** How many entries one turn may take. */
+  /** The maximum number of entries for the next apply batch. */
   public long turnEntries() {
     return turns.fits();
   }
 
-  /** Whether a turn that began then has had its time. */
+  /** Whether an iteration that started at the given time has used up its time slice. */
   static boolean isOver(long startedNanos, long nowNanos) {
     return nowNanos - startedNanos > TURN_NANOS;
   }

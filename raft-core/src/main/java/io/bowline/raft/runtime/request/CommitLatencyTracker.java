@@ -6,12 +6,16 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Times a leader's entries from their append until they are durable here, and until they are
- * committed: one batch of each round trip for the metrics, and each proposal that is traced. Raft
- * stage.
+ * Measures the time from a leader's append to the local fsync and to the commit. It samples one
+ * batch per replication round for the metrics, and times every traced proposal.
+ *
+ * <p>Owned by the Raft stage.
  */
 public final class CommitLatencyTracker {
-  /** More traces than that lack these steps; a leader that reaches nobody commits none. */
+  /**
+   * Bounds the queues of a leader that cannot commit. Further traces omit the fsync and replication
+   * steps.
+   */
   private static final int MOST_TRACED = 4096;
 
   private final LongSupplier clock;
@@ -20,7 +24,7 @@ public final class CommitLatencyTracker {
   private final ArrayDeque<ProposalTrace> undurable = new ArrayDeque<>();
   private final ArrayDeque<ProposalTrace> uncommitted = new ArrayDeque<>();
 
-  /** The last index of the batch that is timed; 0 if none is. */
+  /** The last index of the sampled batch, or 0 if there is none. */
   private long timed;
 
   private long timedNanos;
@@ -64,7 +68,7 @@ public final class CommitLatencyTracker {
     }
   }
 
-  /** The role has changed: these indexes may become those of other entries. */
+  /** Drops all measurements after a role change, because their entries may be overwritten. */
   public void forget() {
     timed = 0;
     undurable.clear();

@@ -8,13 +8,19 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outcomes of a batch of proposals and queries, gathered and then delivered at once: each
- * future by a task of its own on the callback executor, clients' replies as one message for each
- * connection. What they held is given back when they are told and settled. One thread.
+ * Collects the outcomes of proposals and queries and delivers them together. Each local future
+ * completes in its own callback task; remote replies go out as one message per connection. A
+ * request's admission capacity is released once it is both notified and settled (see {@link
+ * PendingRequest}).
+ *
+ * <p>The Raft stage and the apply stage each own one instance.
  */
 public final class CompletionBatch {
 
-  /** One call's end: a callback that throws or waits keeps no other one from being told. */
+  /**
+   * Delivers one outcome as a separate task, so that a callback that throws or blocks affects no
+   * other.
+   */
   private record Callback(PendingRequest call, Runnable outcome, AdmissionControl admission)
       implements Runnable {
     @Override
@@ -44,7 +50,7 @@ public final class CompletionBatch {
   public void committed(
       Proposal owner, long index, @Nullable Object reply, @Nullable Payload encoded) {
     ReplyBuffer replies = owner.replyBuffer;
-    if (replies != null && owner.isOverAtOnce()) { // the way of nearly all: nothing is made for it
+    if (replies != null && owner.isOverAtOnce()) { // fast path without allocation
       owner.committed(index, reply, encoded);
       over(owner);
       touch(replies);
@@ -71,17 +77,16 @@ public final class CompletionBatch {
     }
   }
 
-  /** Refuses a read for which nothing is to wait any more. */
+  /** Refuses a read that is no longer queued anywhere, and marks it as settled. */
   void dismiss(Query query, Refusal refusal) {
     refused(query, refusal);
     settled(query);
   }
 
   /**
-   * Runs the query now, on the apply stage; its answer goes out with the rest. The deadline may end
-   * it meanwhile.
+   * Runs the query and queues its answer for delivery, unless its deadline completes it first.
    *
-   * @return bytes of the answer
+   * @return the size of the answer in bytes
    */
   int answer(Query query, long lastApplied) {
     if (query.isEnded()) {
@@ -103,14 +108,14 @@ public final class CompletionBatch {
     return answer.bytes();
   }
 
-  /** Nothing of that call waits any more. */
+  /** Records that the node has no more work for the request. */
   void settled(PendingRequest call) {
     if (call.settled()) {
       over(call);
     }
   }
 
-  /** Proposals whose callers were told before they were settled: nobody remembers each of them. */
+  /** Releases the capacity of expired proposals, of which only the count and size were kept. */
   void settled(int proposals, long bytes) {
     overProposals += proposals;
     overBytes += bytes;
@@ -142,7 +147,10 @@ public final class CompletionBatch {
     touch(replies);
   }
 
-  /** Calls of one connection come in rows: most often it is the last one. */
+  /**
+   * Marks a buffer for flushing. Consecutive requests usually share a buffer, so the last one is
+   * checked first.
+   */
   private void touch(ReplyBuffer replies) {
     if (replies != lastTouched && !touched.contains(replies)) {
       touched.add(replies);
@@ -150,7 +158,7 @@ public final class CompletionBatch {
     lastTouched = replies;
   }
 
-  /** Tells everybody; the collector is empty again. */
+  /** Delivers all collected outcomes and resets this batch for reuse. */
   public void deliver(Executor callbackExecutor) {
     if (overProposals + overReads > 0) {
       admission.giveBack(overProposals, overReads, overBytes);
@@ -166,7 +174,7 @@ public final class CompletionBatch {
     if (!callbacks.isEmpty()) {
       List<Callback> batch = new ArrayList<>(callbacks);
       callbacks.clear();
-      batch.forEach(callbackExecutor::execute); // each by itself: one that waits holds up no other
+      batch.forEach(callbackExecutor::execute); // separate tasks, in case one blocks
     }
   }
 }

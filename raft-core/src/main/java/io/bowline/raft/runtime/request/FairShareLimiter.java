@@ -10,30 +10,32 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one caller from taking all the room of a node: while there are several, the last fifth of a
- * bound is for those that hold little: at most half of an even share, and at most four times what
- * stays free.
+ * Prevents one caller from using all of a node's admission capacity. While several callers are
+ * active, the last fifth of each limit is reserved for light callers: those that hold at most half
+ * of an equal share, and at most four times the remaining capacity.
  *
- * <p>Callers are the sessions, the connections beside their sessions, and this node for all that it
- * asks without a session. Only calls that come while a bound is over half full are counted here, so
- * a node that is not crowded pays nothing for it. Safe from any thread.
+ * <p>A caller is a connection or a session. Local requests without a session count as one caller.
+ * Requests are tracked only while some limit is more than half used, so a lightly loaded node has
+ * no overhead.
+ *
+ * <p>Shared by all stages, under this object's lock.
  */
 final class FairShareLimiter {
   private static final int TIMES_FREE = 4;
 
-  /** For so long room is kept for a caller that came to a crowded node. */
+  /** How long a caller counts as active after its last request to a loaded node. */
   private static final long LATELY_NANOS = 10_000_000_000L;
 
   private static final Object THIS_NODE = new Object();
 
   /**
-   * The calls and bytes that a node holds, those that are judged included.
+   * The node's outstanding requests, including those being checked.
    *
-   * @param waitNanos for how long the state machine has work
+   * @param waitNanos the estimated apply backlog
    */
   record Load(int proposals, int reads, long bytes, int inMailbox, long waitNanos) {}
 
-  /** One caller's part of them. */
+  /** The outstanding requests of one caller. */
   private static final class Holder {
     final Map<Object, Holder> among;
     final Object caller;
@@ -51,7 +53,7 @@ final class FairShareLimiter {
     }
   }
 
-  /** The holders of a call: its connection, its session, or both. */
+  /** The callers that a request is charged to: its connection, its session, or both. */
   final class Charge {
     private final List<Holder> to;
 
@@ -59,7 +61,7 @@ final class FairShareLimiter {
       this.to = to;
     }
 
-    /** The call is over. */
+    /** Removes a finished request from its callers' usage. */
     void release(PendingRequest call) {
       add(this, call, -1);
     }
@@ -68,16 +70,18 @@ final class FairShareLimiter {
   private final RuntimeConfig config;
   private final long mostWaitNanos;
 
-  /** Those that hold something. */
+  /** The callers that have outstanding requests. */
   private final Map<Object, Holder> holders = new LinkedHashMap<>();
 
-  /** The sessions of connections, apart: to open many must not shrink the even share of others. */
+  /**
+   * Remote sessions, kept separately so that opening many does not shrink other callers' shares.
+   */
   private final Map<Object, Holder> sessions = new LinkedHashMap<>();
 
   private @Nullable Object newest;
   private long newestNanos;
 
-  /** When another caller than the newest came last. */
+  /** When a caller other than the latest one was last seen, or null if never. */
   private @Nullable Long otherNanos;
 
   FairShareLimiter(RuntimeConfig config, long mostWaitNanos) {
@@ -85,13 +89,17 @@ final class FairShareLimiter {
     this.mostWaitNanos = mostWaitNanos;
   }
 
-  /** These came in vain: there is room for them when they come again. */
+  /**
+   * Marks the callers of refused requests as active, so that capacity is reserved for their
+   * retries.
+   */
   synchronized void turnedAway(List<? extends PendingRequest> calls, long nowNanos) {
     calls.forEach(call -> seen(call, nowNanos));
   }
 
   /**
-   * Charges calls of one kind to their callers, or says of which bound one of these has its share.
+   * Charges requests of one type to their callers. Returns a refusal if a caller exceeds its share,
+   * otherwise null.
    */
   synchronized @Nullable Refusal charge(
       List<? extends PendingRequest> calls, Load load, long nowNanos) {
@@ -121,7 +129,9 @@ final class FairShareLimiter {
     return null;
   }
 
-  /** The session of a connection is no other caller than that connection. */
+  /**
+   * Records caller activity. A connection and its sessions count as one caller for this purpose.
+   */
   private void seen(PendingRequest call, long nowNanos) {
     Object caller = caller(call);
     if (newest != null && !newest.equals(caller)) {
@@ -176,7 +186,7 @@ final class FairShareLimiter {
     }
   }
 
-  /** A caller's only call is taken wherever there is room for it. */
+  /** Checks one caller against each limit. A caller's only outstanding request always passes. */
   private @Nullable Refusal refusal(Holder of, List<? extends PendingRequest> calls, Load load) {
     if (of.calls() == 1) {
       return null;
@@ -195,7 +205,7 @@ final class FairShareLimiter {
       long asked = calls.stream().mapToLong(PendingRequest::heldBytes).sum();
       return shareOf("maxUncommittedBytes", config.maxUncommittedBytes(), load.bytes() - asked);
     }
-    int mayWait = Math.min(of.calls(), load.inMailbox()); // the rest of its calls has left there
+    int mayWait = Math.min(of.calls(), load.inMailbox()); // upper bound on its queued requests
     if (load.inMailbox() > count && isOver(mayWait, load.inMailbox(), config.maxMailboxItems())) {
       return shareOf("maxMailboxItems", config.maxMailboxItems(), load.inMailbox() - count);
     }
@@ -206,9 +216,10 @@ final class FairShareLimiter {
   }
 
   /**
-   * Nobody has its share before four fifths of a bound are taken. The even share is for floods of
-   * many: without it, whoever comes first when a batch has ended would take most of that room, and
-   * the rest would fill it up with one call each.
+   * Whether a caller exceeds its share. Never true until four fifths of the limit are used. The
+   * equal-share cap handles many heavy callers: without it, the first to arrive after a batch
+   * completes would take most of the freed capacity, and the others would fill the rest with one
+   * request each.
    */
   private boolean isOver(long held, long all, long allowed) {
     long most = TIMES_FREE * (allowed - all);
@@ -219,7 +230,7 @@ final class FairShareLimiter {
     return new Refusal.Overloaded("fair share of " + limit, allowed, now);
   }
 
-  /** How many callers hold something. */
+  /** The number of callers with outstanding requests. */
   synchronized int callers() {
     return holders.size() + sessions.size();
   }

@@ -13,15 +13,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells each connected client where the members are: when it greets, and unasked when that changes,
- * so that no call pays for it and a client that is idle hears it too. Only what is committed is
- * told: an index orders two lists only if neither can be overwritten.
+ * Sends the member addresses to each client at its handshake and whenever they change. Pushing them
+ * adds no cost to requests and also reaches idle clients.
+ *
+ * <p>Only committed memberships are sent, because clients order them by log index and an
+ * uncommitted entry may be overwritten.
+ *
+ * <p>The Raft stage publishes and transport threads subscribe, under one lock.
  */
 public final class MembershipPublisher {
   private final GroupId group;
   private final UserCodeGuard foreign;
 
-  /** The connections that have greeted and not ended; it guards itself and {@code told}. */
+  /** The open connections that have completed a handshake. Its lock also guards {@link #told}. */
   private final Map<Greetings, ReplyBuffer> audience = new LinkedHashMap<>();
 
   private ClientReply.@Nullable Members told;
@@ -31,9 +35,10 @@ public final class MembershipPublisher {
     this.foreign = foreign;
   }
 
-  /** That connection has greeted, and hears until it ends; the caller flushes. Any thread. */
+  /** Subscribes a connection until it closes. The caller must flush the buffer. Thread-safe. */
   public void follow(Greetings connection, ReplyBuffer replies) {
-    Map<Greetings, ReplyBuffer> all = audience; // a connection may outlive this node: not `this`
+    // do not capture this: the connection may outlive the node
+    Map<Greetings, ReplyBuffer> all = audience;
     synchronized (all) {
       all.put(connection, replies);
       if (told != null) {
@@ -49,14 +54,14 @@ public final class MembershipPublisher {
         });
   }
 
-  /** Whether a client is connected. Any thread. */
+  /** Whether any client is connected. Thread-safe. */
   public boolean hasAudience() {
     synchronized (audience) {
       return !audience.isEmpty();
     }
   }
 
-  /** That membership is the newest one that is known to be committed. One thread at a time. */
+  /** Publishes the newest committed membership if its addresses changed. Calls must not overlap. */
   public void committed(FoundingId founding, long index, Membership membership) {
     List<String> addresses = membership.members().stream().map(Member::address).distinct().toList();
     ClientReply.Members news = new ClientReply.Members(founding, index, addresses);

@@ -9,22 +9,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposals that have an index and no outcome. They stay when leadership goes (protocol 15): an
- * entry of theirs that is applied commits them; an applied entry of a higher term says that they
- * never will be, for every later leader holds that entry, and behind it no lower term can stand
- * (§5.4). Work under the lock is per batch.
+ * Holds proposals from their append until the log decides their outcome. They stay pending after
+ * the leader steps down (protocol 15).
+ *
+ * <p>A proposal succeeds when its entry is applied. It is refused if an entry of a higher term is
+ * applied first: every later leader has that entry, and no entry of a lower term can follow it
+ * (Raft paper, section 5.4).
+ *
+ * <p>Shared by the Raft and apply stages, which take this object's lock per batch.
  */
 public final class PendingProposals {
-  /** The proposals that one Append gave indexes to. */
+  /** Proposals that were appended together, at consecutive indexes. */
   private static final class Run {
     final EntryId first;
     final int count;
     List<? extends Proposal> proposals;
-    int settled; // so many, from the first on
+    int settled; // length of the settled prefix
     long minDeadlineNanos;
-    long endedBytes; // of those that are not settled, once nobody waits for any of them
+    long endedBytes; // size of the unsettled proposals, set when the list is discarded
 
-    /** The apply stage goes through its proposals without the lock, and gives them back itself. */
+    /**
+     * Set once the apply stage reads the list without the lock. The list must then not be
+     * discarded.
+     */
     boolean isClaimed;
 
     Run(EntryId first, List<? extends Proposal> proposals) {
@@ -42,7 +49,9 @@ public final class PendingProposals {
       return first.index() + count - 1;
     }
 
-    /** Gathers what is late; if no caller waits any more, only their bytes are remembered. */
+    /**
+     * Collects expired proposals. If no caller is still waiting, keeps only their count and size.
+     */
     void expire(long nowNanos, List<Proposal> late) {
       boolean somebodyWaits = false;
       long next = Long.MAX_VALUE;
@@ -66,7 +75,7 @@ public final class PendingProposals {
     private void forget() {
       for (Proposal proposal : proposals.subList(settled, count)) {
         endedBytes += proposal.heldBytes();
-        proposal.discharge(); // nobody will settle it
+        proposal.discharge(); // it will not be settled individually
       }
       proposals = List.of();
     }
@@ -76,10 +85,10 @@ public final class PendingProposals {
     }
   }
 
-  /** Oldest first: terms never fall, and within a term indexes follow one another. */
+  /** Ordered by term, and by index within a term. */
   private final ArrayDeque<Run> runs = new ArrayDeque<>();
 
-  /** These were appended from {@code first} on. */
+  /** Adds proposals that were appended at consecutive indexes from {@code first}. */
   synchronized void add(EntryId first, List<? extends Proposal> proposals) {
     runs.add(new Run(first, proposals));
   }
@@ -88,7 +97,10 @@ public final class PendingProposals {
     return runs.isEmpty();
   }
 
-  /** Whose entries these committed ones are, by position; null if none of them is from here. */
+  /**
+   * Returns the local proposal for each position in the batch, and refuses overwritten proposals.
+   * Returns null if the batch affects no pending proposal.
+   */
   public @Nullable Proposal @Nullable [] claim(EntryBatch committed, CompletionBatch outcomes) {
     EntryId last = committed.last();
     List<Run> claimed = null;
@@ -107,7 +119,9 @@ public final class PendingProposals {
     return claimed == null ? null : assign(claimed, committed, outcomes);
   }
 
-  /** Up to there everything is applied: what waited for it waits no more. */
+  /**
+   * Settles and removes the proposals whose outcome is decided by the entries up to {@code last}.
+   */
   public void applied(EntryId last, CompletionBatch outcomes) {
     List<Proposal> over = new ArrayList<>();
     synchronized (this) {
@@ -132,9 +146,9 @@ public final class PendingProposals {
   }
 
   /**
-   * A snapshot of a later leader's holds everything up to there, and nobody can tell whose entries:
-   * what had an index up to there may be among them, and only a session makes a retry safe. What
-   * stood behind it in an earlier term never will be committed.
+   * Completes proposals after a snapshot is installed. The snapshot does not show which entries it
+   * contains, so proposals up to its index have an unknown outcome and are safe to retry only in a
+   * session. Proposals after it from an earlier term can never commit and are refused.
    */
   public void covered(EntryId last, CompletionBatch outcomes) {
     List<Run> settled = new ArrayList<>();
@@ -150,7 +164,10 @@ public final class PendingProposals {
       for (int i = 0; i < run.proposals.size(); i++) {
         if (run.first.index() + i <= last.index()) {
           outcomes.unknown(
-              run.proposals.get(i), "a snapshot that holds index " + last.index() + " replaced it");
+              run.proposals.get(i),
+              "a snapshot up to index "
+                  + last.index()
+                  + " replaced the entry before its outcome was known");
         } else if (run.first.term() < last.term()) {
           outcomes.refused(run.proposals.get(i), new Refusal.Overwritten());
         }
@@ -177,8 +194,9 @@ public final class PendingProposals {
         if (here && committed.termAt(index) == run.first.term()) {
           owners[(int) (index - committed.firstIndex())] = proposal;
         } else if (wholeTermIsPast) {
-          // Also behind this batch: a later leader may have committed an older term's entries
-          // there first (§5.4.2), which say nothing yet of this one.
+          // This includes indexes before this batch. A later leader may have committed entries of
+          // an older term there (Raft paper, section 5.4.2), which left this proposal undecided
+          // until now.
           outcomes.refused(proposal, new Refusal.Overwritten());
         }
       }
@@ -186,7 +204,9 @@ public final class PendingProposals {
     return owners;
   }
 
-  /** Ends what is past its deadline; the next deadline, or Long.MAX_VALUE if none is pending. */
+  /**
+   * Completes expired proposals as unknown. Returns the next deadline, or {@code Long.MAX_VALUE}.
+   */
   long expire(long nowNanos, CompletionBatch outcomes) {
     List<Proposal> late = new ArrayList<>();
     long next = Long.MAX_VALUE;
@@ -199,12 +219,14 @@ public final class PendingProposals {
       }
     }
     for (Proposal proposal : late) {
-      outcomes.unknown(proposal, "the deadline passed before it was seen committed or overwritten");
+      outcomes.unknown(
+          proposal,
+          "the deadline passed before the entry was known to be committed or overwritten");
     }
     return next;
   }
 
-  /** The node ends: nobody here will see what becomes of them. */
+  /** Completes all proposals as unknown, because the node is stopping. */
   void abandon(String reason, CompletionBatch outcomes) {
     List<Run> left;
     synchronized (this) {

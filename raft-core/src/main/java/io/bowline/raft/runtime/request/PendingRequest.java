@@ -5,9 +5,16 @@ import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A proposal or a query on its way. It ends once, by the first of these: the apply stage, the
- * deadline, a refusal or the end of the node. What was admitted for it is given back when two
- * things are true, in either order: its caller was told, and nothing of it waits here any more.
+ * A proposal or query in progress. It has three atomic flags, which any stage may set:
+ *
+ * <ul>
+ *   <li><em>Completed</em>: its outcome is decided, by the first of the apply stage, the deadline,
+ *       a refusal or shutdown.
+ *   <li><em>Notified</em>: the caller has received the outcome.
+ *   <li><em>Settled</em>: the node has no more work for it.
+ * </ul>
+ *
+ * <p>Its admission capacity is released once it is both notified and settled, in either order.
  */
 public abstract sealed class PendingRequest permits Proposal, Query {
   private static final int ENDED = 1;
@@ -26,10 +33,13 @@ public abstract sealed class PendingRequest permits Proposal, Query {
   final long deadlineNanos;
   public final @Nullable ReplyBuffer replyBuffer;
 
-  /** Whose share it counts in, if it came to a crowded node; set before it enters the mailbox. */
+  /**
+   * The fair-share charge, or null if the node was lightly loaded. Set before the request is
+   * queued.
+   */
   FairShareLimiter.@Nullable Charge charge;
 
-  @SuppressWarnings("unused") // by its handle
+  @SuppressWarnings("unused") // updated through STATE
   private volatile int state;
 
   PendingRequest(long deadlineNanos, @Nullable ReplyBuffer replyBuffer) {
@@ -37,18 +47,20 @@ public abstract sealed class PendingRequest permits Proposal, Query {
     this.replyBuffer = replyBuffer;
   }
 
-  /** What it counts in memory from its admission on. */
+  /** The number of bytes that admission control charges for this request. */
   public abstract long heldBytes();
 
   /**
-   * All three at once, where the caller is told in the same turn in which nothing waits any more;
-   * false if anything has happened to it before: then each goes by itself.
+   * Sets all three flags in one step. Returns false if any was already set; the caller must then
+   * set them separately.
    */
   final boolean isOverAtOnce() {
     return over(STATE.compareAndSet(this, 0, ENDED | TOLD | SETTLED));
   }
 
-  /** True for the first caller only, which then says how it ended. */
+  /**
+   * Marks the request as completed. Only the first caller gets true, and must deliver the outcome.
+   */
   final boolean end() {
     return ((int) STATE.getAndBitwiseOr(this, ENDED) & ENDED) == 0;
   }
@@ -57,12 +69,12 @@ public abstract sealed class PendingRequest permits Proposal, Query {
     return (state & ENDED) != 0;
   }
 
-  /** Its caller knows; true if that was the last: it is given back now. */
+  /** Marks the request as notified, and returns whether its capacity must now be released. */
   final boolean told() {
     return over(((int) STATE.getAndBitwiseOr(this, TOLD) & (TOLD | SETTLED)) == SETTLED);
   }
 
-  /** Refused, applied or answered: nothing of it waits; true if that was the last. */
+  /** Marks the request as settled, and returns whether its capacity must now be released. */
   final boolean settled() {
     return over(
         (state & SETTLED) == 0
@@ -76,7 +88,7 @@ public abstract sealed class PendingRequest permits Proposal, Query {
     return isOver;
   }
 
-  /** It counts in nobody's share any more. */
+  /** Removes the request from its callers' fair shares. */
   final void discharge() {
     FairShareLimiter.Charge held = charge;
     if (held != null) {

@@ -7,7 +7,10 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import org.jspecify.annotations.Nullable;
 
-/** One command on its way, encoded by its maker. */
+/**
+ * A request to append one entry, with an already encoded payload. Once it is queued, the Raft stage
+ * owns the payload.
+ */
 public abstract non-sealed class Proposal extends PendingRequest {
   public final EntryType type;
   public final @Nullable SessionHeader session;
@@ -19,8 +22,9 @@ public abstract non-sealed class Proposal extends PendingRequest {
   public @Nullable ProposalTrace trace;
 
   /**
-   * The payload belongs to the runtime from now on. With {@code replies} the outcome is told on
-   * whichever stage knows it and only adds to that buffer; without, on the callback executor.
+   * Takes ownership of the payload. If {@code replies} is given, the outcome methods run on the
+   * stage that decides the outcome and must only add to that buffer. Otherwise they run on the
+   * callback executor.
    */
   protected Proposal(
       EntryType type,
@@ -35,7 +39,7 @@ public abstract non-sealed class Proposal extends PendingRequest {
     this.payloadBytes = payload.length() + (session == null ? 0 : SessionHeader.BYTES);
   }
 
-  /** Bytes of the payload in its frame. */
+  /** The size of the entry's payload, including any session header. */
   public final int payloadBytes() {
     return payloadBytes;
   }
@@ -45,25 +49,28 @@ public abstract non-sealed class Proposal extends PendingRequest {
     return (long) payloadBytes + Frame.HEADER_BYTES;
   }
 
-  /** Raft stage, once, to encode it; what it came in is not kept any longer. */
+  /**
+   * Returns the payload and drops the reference, so that its buffer can be freed. Called once, by
+   * the Raft stage.
+   */
   public final Payload takePayload() {
     Payload taken = payload;
     if (taken == null) {
-      throw new IllegalStateException("a proposal is encoded once");
+      throw new IllegalStateException("the proposal's payload has already been taken");
     }
     payload = null;
     return taken;
   }
 
   /**
-   * Applied at {@code index}. Of a command that was a duplicate {@code reply} is null and {@code
-   * encoded} what was answered the first time; without a session {@code encoded} is null.
+   * Reports that the entry was applied at {@code index}. For a duplicate command, {@code reply} is
+   * null and {@code encoded} is the original reply. Without a session, {@code encoded} is null.
    */
   protected abstract void committed(long index, @Nullable Object reply, @Nullable Payload encoded);
 
-  /** Certainly never applied. */
+  /** Reports that this proposal was not applied and never will be. */
   protected abstract void refused(Refusal refusal);
 
-  /** Nobody can say. */
+  /** Reports that this proposal may or may not be applied. */
   protected abstract void unknown(String reason);
 }

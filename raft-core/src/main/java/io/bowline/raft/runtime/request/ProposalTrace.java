@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The times of one traced proposal; each stage notes its own, and the tracer hears of all at the
- * end.
+ * The timings of one traced proposal. The Raft and apply stages record their steps under this
+ * object's lock, and the tracer receives them when the proposal completes.
  */
 public final class ProposalTrace {
   private final TraceContext parent;
@@ -37,7 +37,7 @@ public final class ProposalTrace {
     return index;
   }
 
-  /** A step that began when the entry was appended is over. */
+  /** Records the end of a step that started when the entry was appended. */
   synchronized void reached(String step, long nowNanos) {
     steps.add(new Tracer.Step(step, appendedNanos - arrivedNanos, nowNanos - arrivedNanos));
   }

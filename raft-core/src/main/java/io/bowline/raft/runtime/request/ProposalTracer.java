@@ -9,7 +9,7 @@ import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The door between a node and its host's tracer, if there is one. Safe from any thread. */
+/** Reports proposals to the host's tracer, if one is configured. Thread-safe. */
 public final class ProposalTracer {
   private static final String SEAM = "the tracer";
 
@@ -26,7 +26,9 @@ public final class ProposalTracer {
     this.world = world;
   }
 
-  /** On the thread of a caller in this process: it may be traced, until that outcome. */
+  /**
+   * Lets the tracer start a span that ends with the outcome. Called on a local proposer's thread.
+   */
   public void submitted(Proposal proposal, CompletableFuture<? extends Outcome<?>> outcome) {
     Tracer given = tracer;
     if (given != null) {
@@ -44,14 +46,14 @@ public final class ProposalTracer {
     }
   }
 
-  /** Before it is offered; {@code parent} is null unless its caller traces it. */
+  /** Starts timing a proposal before it is queued. Does nothing if {@code parent} is null. */
   public void arrived(Proposal proposal, @Nullable TraceContext parent) {
     if (parent != null && tracer != null) {
       proposal.trace = new ProposalTrace(parent, world.nanoTime());
     }
   }
 
-  /** It has its outcome; {@code failure} is null if it was committed. */
+  /** Reports a completed proposal's timings. {@code failure} is null if it was committed. */
   public void ended(Proposal proposal, @Nullable Object failure) {
     ProposalTrace trace = proposal.trace;
     Tracer given = tracer;

@@ -149,7 +149,8 @@ public final class ProposalTracker {
     if (proposal.deadlineNanos - now > 0) {
       return false;
     }
-    outcomes.refused(proposal, new Refusal.TimedOut("it waited for the raft stage too long"));
+    outcomes.refused(
+        proposal, new Refusal.TimedOut("the proposal timed out before it was appended"));
     outcomes.settled(proposal);
     return true;
   }

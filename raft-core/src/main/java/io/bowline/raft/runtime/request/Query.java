@@ -4,15 +4,15 @@ import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import org.jspecify.annotations.Nullable;
 
-/** One read on its way. */
+/** A read request in progress. */
 public abstract non-sealed class Query extends PendingRequest {
   private static final int OBJECT_BYTES = 64;
 
   /**
-   * The state machine's answer to a query, or the reason that there is none.
+   * The result of running a query, successful or not.
    *
-   * @param tell tells the caller, where callers are told
-   * @param bytes what it holds, as far as that is known
+   * @param tell delivers the result to the caller
+   * @param bytes the size of the result, or 0 if unknown
    */
   public record Answer(Runnable tell, int bytes) {}
 
@@ -20,8 +20,8 @@ public abstract non-sealed class Query extends PendingRequest {
   private final int queryBytes;
 
   /**
-   * Given up at that time (the environment's clock); {@code replies} as for a proposal, {@code
-   * queryBytes} 0 where nobody knows.
+   * Creates a query that expires at the deadline, on the environment's clock. {@code replies} works
+   * as in {@link Proposal}. {@code queryBytes} is 0 if the size is unknown.
    */
   protected Query(
       ReadMode mode, int queryBytes, long deadlineNanos, @Nullable ReplyBuffer replies) {
@@ -36,18 +36,21 @@ public abstract non-sealed class Query extends PendingRequest {
   }
 
   /**
-   * Asks the state machine, on the apply stage, where everything up to {@code lastApplied} has had
-   * its effect. Throws nothing but what ends the process: a lack of memory.
+   * Queries the state machine on the apply stage, with entries up to {@code lastApplied} applied.
+   * Must throw only fatal JVM errors.
    */
   protected abstract Answer run(long lastApplied);
 
-  /** Its time is over, for that reason unless it is an index of its own that it has waited for. */
+  /**
+   * The refusal for an expired query: {@code NotYet} if its minimum index is not applied, otherwise
+   * {@code TimedOut}.
+   */
   final Refusal late(String why, long lastApplied) {
     return mode instanceof ReadMode.AtLeast least && least.index() > lastApplied
         ? new Refusal.NotYet(least.index(), lastApplied)
         : new Refusal.TimedOut(why);
   }
 
-  /** Not read. */
+  /** Reports that the read was refused. */
   protected abstract void refused(Refusal refusal);
 }

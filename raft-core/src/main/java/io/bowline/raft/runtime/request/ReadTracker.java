@@ -259,7 +259,8 @@ public final class ReadTracker {
     long applied = lastApplied.getAsLong();
     String noQuorum = "no quorum confirmed the read in time";
     String notApplied =
-        "it was confirmed, but the state machine was not ready for it in time: it has applied "
+        "the read was confirmed, but timed out waiting for the state machine, which"
+            + " has applied "
             + applied;
     long next = DeadlineTimer.NEVER;
     for (List<Query> queries : unconfirmed.values()) {

@@ -9,29 +9,32 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Replies to one client's connection: what a stage produced in a batch leaves as one message. */
+/**
+ * Buffers replies to one client connection, so that each batch is sent as one message. Shared by
+ * the stages, under this object's lock.
+ */
 public final class ReplyBuffer {
   private static final GuardedLogger LOG = GuardedLogger.of(ReplyBuffer.class);
 
   private final ReplySink sink;
   private List<ClientReply> waiting = new ArrayList<>();
 
-  /** For that connection. */
+  /** Creates a buffer that flushes to the sink. */
   public ReplyBuffer(ReplySink sink) {
     this.sink = sink;
   }
 
-  /** Adds a reply; somebody flushes afterwards. */
+  /** Buffers a reply until the next {@link #flush}. */
   public synchronized void add(ClientReply reply) {
     waiting.add(reply);
   }
 
-  /** Why no answer is to be made for it now; null if one is. */
+  /** Returns a refusal if the connection cannot accept another reply now, otherwise null. */
   public @Nullable Refusal noRoom() {
     return sink.noRoom();
   }
 
-  /** The same object for all buffers of one connection. */
+  /** A key that is identical for all buffers of the same connection. */
   Object connection() {
     return sink.greetings();
   }

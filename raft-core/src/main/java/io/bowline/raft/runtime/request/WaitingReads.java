@@ -7,19 +7,20 @@ import java.util.Iterator;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Reads that the leader has confirmed and that wait for an index to be applied (thesis §6.4). The
- * raft stage adds them, the apply stage answers them: first come, first served, and no more in one
- * turn than leave the state machine time to apply.
+ * Queues confirmed reads until their index is applied (thesis §6.4), and answers them in order.
+ * Each iteration is bounded by count, bytes and time, so that reads cannot starve writes.
+ *
+ * <p>The Raft stage adds reads; the apply stage owns the rest.
  */
 public final class WaitingReads {
   private static final int MOST_OF_A_TURN = 2_048;
 
-  /** So many at most are answered between two looks at the clock. */
+  /** The maximum number of reads answered between two clock checks. */
   private static final int MOST_OF_A_LOOK = 16;
 
   private static final long MOST_BYTES_OF_A_TURN = 1 << 20;
 
-  /** Reads that wait for one index; those of them that are left. */
+  /** The unanswered reads of a batch that shares one read index. */
   public static final class Ready {
     private final Iterator<? extends Query> queries;
     private final long index;
@@ -46,24 +47,26 @@ public final class WaitingReads {
     this.outcomes = outcomes;
   }
 
-  /** Any thread. */
+  /** Queues a batch of reads. Thread-safe. */
   public void add(Ready ready) {
     incoming.add(ready);
   }
 
-  /** Whether the apply stage has not looked at some, or was stopped by its share of a turn. */
+  /**
+   * Whether new reads have arrived, or the last iteration reached its limit with reads still ready.
+   */
   public boolean wantsTurn() {
     return someAreLeft || !incoming.isEmpty();
   }
 
-  /** Takes in what came since the last turn. */
+  /** Moves newly added reads to the apply stage's own queue. */
   public void takeIn() {
     for (Ready next = incoming.poll(); next != null; next = incoming.poll()) {
       waiting.add(next);
     }
   }
 
-  /** Answers a turn's share of those whose index is applied. */
+  /** Answers reads whose index is applied, up to the limits of one iteration. */
   public void answer(long lastApplied) {
     someAreLeft = false;
     if (isNextReady(lastApplied)) {
@@ -80,8 +83,8 @@ public final class WaitingReads {
   }
 
   /**
-   * How many were answered. Each query is foreign code, and nobody knows how long it takes: the
-   * clock is looked at behind the first one, and more rarely while they are fast.
+   * Returns the number of reads answered. Queries are user code of unknown cost, so the clock is
+   * checked after the first one and then at growing intervals.
    */
   private int answer(long lastApplied, long startedNanos) {
     int answered = 0;

@@ -6,14 +6,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of all replies that the sessions of a group keep, and which session keeps most. The
- * order is made when more than the bound is kept, maintained from then on, O(log n) for each
- * change, and dropped below half of the bound: so making it is paid for by the bytes in between,
- * and it costs nothing while they are far from the bound. What it says depends on the sessions
- * alone and not on when it was made.
+ * Tracks the total size of cached replies and finds the session that holds the most.
+ *
+ * <p>The sorted index is built when the total exceeds the limit, updated in O(log n) per change,
+ * and dropped below half of the limit. This amortizes the cost of building it and avoids any cost
+ * at low usage. Results depend only on the sessions, not on when the index was built.
+ *
+ * <p>Owned by the apply stage.
  */
 final class ReplySizeTracker {
-  /** Most bytes first; of equals the one that was used least recently. */
+  /** Largest first, with ties broken by least recent use. */
   private static final Comparator<SessionState> LARGEST_FIRST =
       Comparator.<SessionState>comparingLong(session -> -session.bytes)
           .thenComparingLong(session -> session.used);
@@ -22,7 +24,7 @@ final class ReplySizeTracker {
   private @Nullable TreeSet<SessionState> order;
   private long total;
 
-  /** Of these sessions, which come and go. */
+  /** {@code sessions} must be a live view of the session table. */
   ReplySizeTracker(Collection<SessionState> sessions) {
     this.sessions = sessions;
   }
@@ -31,7 +33,7 @@ final class ReplySizeTracker {
     return total;
   }
 
-  /** Before anything that the order looks at changes, and before a session goes. */
+  /** Must be called before a session's size or use order changes, and before it is removed. */
   void changing(SessionState session) {
     total -= session.bytes;
     if (order != null) {
@@ -39,7 +41,7 @@ final class ReplySizeTracker {
     }
   }
 
-  /** After the change, and when a session came. */
+  /** Must be called after such a change, and after a session is added. */
   void changed(SessionState session, long allowed) {
     total += session.bytes;
     if (order != null) {
@@ -50,9 +52,7 @@ final class ReplySizeTracker {
     }
   }
 
-  /**
-   * The session that keeps most, but for one that stays; {@code null} if no other keeps anything.
-   */
+  /** Returns the largest session other than the given one, or null if no other has reply bytes. */
   @Nullable SessionState largestBut(@Nullable SessionState stays) {
     TreeSet<SessionState> largestFirst = order;
     if (largestFirst == null) {
@@ -60,7 +60,7 @@ final class ReplySizeTracker {
       largestFirst.addAll(sessions);
       order = largestFirst;
     }
-    for (SessionState session : largestFirst) { // it is the first or the second
+    for (SessionState session : largestFirst) { // at most two iterations
       if (session != stays) {
         return session.bytes == 0 ? null : session;
       }

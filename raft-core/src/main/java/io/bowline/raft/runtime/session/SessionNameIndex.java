@@ -10,16 +10,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions that have a name, by that name and in the order of their last use. All that it says
- * follows from the sessions alone.
+ * Indexes named sessions by client name and order of last use, to choose one for eviction. It is
+ * derived entirely from the sessions, so it is not stored.
+ *
+ * <p>Owned by the apply stage.
  */
 final class SessionNameIndex {
   private final Map<String, Set<SessionState>> byName = new LinkedHashMap<>();
 
-  /** The names that have so many. */
+  /** The client names, grouped by their number of sessions. */
   private final TreeMap<Integer, Set<String>> byCount = new TreeMap<>();
 
-  /** It is the newest of its name. */
+  /** Adds a session as the most recently used one of its name. */
   void add(SessionState session) {
     if (session.isNamed()) {
       Set<SessionState> all = byName.computeIfAbsent(session.name, any -> new LinkedHashSet<>());
@@ -48,15 +50,15 @@ final class SessionNameIndex {
   }
 
   /**
-   * The least recently used one of the names with the most; null if none has a name. {@code oldest}
-   * is that of all sessions.
+   * Returns the least recently used session among the names with the most sessions, or null if no
+   * session is named. {@code oldest} is the least recently used of all sessions.
    */
   @Nullable SessionState leastUsedOfTheMost(SessionState oldest) {
     if (byCount.isEmpty()) {
       return null;
     }
     Set<String> most = byCount.lastEntry().getValue();
-    if (most.contains(oldest.name)) { // where all have equally many, nobody looks through them
+    if (most.contains(oldest.name)) { // avoids a scan when all names have equal counts
       return oldest;
     }
     return most.stream()

@@ -16,12 +16,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The changes of a session table as records for a state machine that is durable by itself: one for
- * each session, and one for each reply, so that a command costs two small ones however much its
- * session keeps. Confined to the apply stage.
+ * Converts session table changes into records for a durable state machine. Each session and each
+ * reply has its own record, so a command writes two small records however many replies its session
+ * holds.
+ *
+ * <p>Owned by the apply stage.
  */
 public final class SessionRecords {
-  /** For a table whose changes nobody stores. */
+  /** Ignores all changes. Used when the state machine is not durable. */
   static final SessionRecords NONE = new SessionRecords(false);
 
   static final byte SESSION = 2;
@@ -30,10 +32,10 @@ public final class SessionRecords {
 
   private final boolean isKept;
 
-  /** By id: a session changes with each of its commands, and is written once. */
+  /** Modified sessions by ID, so that each is written once per batch. */
   private final Map<Long, SessionState> changed = new LinkedHashMap<>();
 
-  /** By session and sequence, or by session alone where that goes. */
+  /** Pending reply writes and deletions, and session deletions. */
   private final Map<Name, StateRecord> records = new LinkedHashMap<>();
 
   private record Name(byte kind, long session, long sequence) {
@@ -50,7 +52,7 @@ public final class SessionRecords {
     this(true);
   }
 
-  /** It was opened, used, or wants less than before. */
+  /** Marks a session as modified: it was opened or used, or its client acknowledged replies. */
   void changed(SessionState session) {
     if (isKept) {
       changed.put(session.id, session);
@@ -64,7 +66,7 @@ public final class SessionRecords {
     }
   }
 
-  /** Its replies below that sequence go. */
+  /** Deletes the session's replies below the given sequence number. */
   void forgets(SessionState session, long wanted) {
     if (isKept) {
       for (long next = session.lowestWanted; next < wanted && next <= session.highest(); next++) {
@@ -87,7 +89,7 @@ public final class SessionRecords {
     records.put(name, StateRecord.delete(name.key()));
   }
 
-  /** All changes since the last call. */
+  /** Returns and clears the changes since the last call. */
   public List<StateRecord> take() {
     List<StateRecord> all = new ArrayList<>(records.values());
     for (SessionState session : changed.values()) {
@@ -123,9 +125,9 @@ public final class SessionRecords {
     return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  // ---- read back
+  // ---- loading
 
-  /** A session as it was stored, with its replies by growing sequence. */
+  /** A stored session, with its replies in sequence order. */
   record Stored(
       long id,
       SessionOpening opening,
@@ -135,9 +137,9 @@ public final class SessionRecords {
       List<Reply> replies) {}
 
   /**
-   * The sessions among these records, least recently used first.
+   * Decodes the sessions in the records, least recently used first.
    *
-   * @throws IllegalArgumentException if one of them cannot be read
+   * @throws IllegalArgumentException if a record is malformed
    */
   static List<Stored> read(List<StateRecord> stored) {
     Map<Long, Stored> sessions = new LinkedHashMap<>();
@@ -152,7 +154,7 @@ public final class SessionRecords {
         ByteBuffer key = ByteBuffer.wrap(record.key(), 1, 16);
         Stored of = sessions.get(key.getLong());
         if (of == null) {
-          throw new IllegalArgumentException("a reply is stored whose session is not");
+          throw new IllegalArgumentException("a stored reply has no session record");
         }
         of.replies().add(new Reply(key.getLong(), reply(value(record))));
       }
@@ -163,18 +165,19 @@ public final class SessionRecords {
     return all;
   }
 
-  /** Of a record that is there. */
+  /** Returns the record's value as a little-endian buffer. The record must not be a deletion. */
   public static ByteBuffer value(StateRecord record) {
     byte[] value = record.value();
     if (value == null) {
-      throw new IllegalArgumentException("a record without a value is stored");
+      throw new IllegalArgumentException("a stored record has no value");
     }
     return ByteBuffer.wrap(value).order(ByteOrder.LITTLE_ENDIAN);
   }
 
   private static Stored session(long id, ByteBuffer in) {
     if (in.remaining() < 40) {
-      throw new IllegalArgumentException("session " + id + " has " + in.remaining() + " bytes");
+      throw new IllegalArgumentException(
+          "the record of session " + id + " has only " + in.remaining() + " bytes");
     }
     SessionKey key = new SessionKey(in.getLong(), in.getLong());
     String name = StandardCharsets.US_ASCII.decode(in.duplicate().position(40)).toString();
@@ -189,13 +192,13 @@ public final class SessionRecords {
 
   private static Verdict.Duplicate reply(ByteBuffer in) {
     if (in.remaining() < 12) {
-      throw new IllegalArgumentException("a reply has " + in.remaining() + " bytes");
+      throw new IllegalArgumentException("a reply record has only " + in.remaining() + " bytes");
     }
     long index = in.getLong();
     int length = in.getInt();
     if (length != in.remaining() && length != DID_NOT_ENCODE) {
       throw new IllegalArgumentException(
-          "a reply of " + length + " bytes is stored in " + in.remaining());
+          "a reply record declares " + length + " bytes but contains " + in.remaining());
     }
     if (length == DID_NOT_ENCODE) {
       return new Verdict.Duplicate(index, SessionTable.UNENCODABLE);

@@ -16,19 +16,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of a group as they were at one index, least recently used first: what a snapshot
- * keeps of them (docs/design/formats.md). Immutable: the table goes on with copies of the rings
- * that it changes.
+ * The sessions of a group at one index, least recently used first, as stored in a snapshot
+ * (docs/design/formats.md). Immutable: the live table copies a shared reply ring before modifying
+ * it.
  */
 public final class SessionSnapshot {
   private static final int MOST_REPLIES = 1 << 20;
   private static final int MOST_REPLY_BYTES = 1 << 30;
   private static final int DID_NOT_ENCODE = -1;
 
-  /** The length of a session's name stands above its count of replies. */
+  /** The reply count uses this many low bits of an int, and the name length uses the rest. */
   private static final int COUNT_BITS = 24;
 
-  /** One of them, with the slots of its ring; a slot without a reply is null. */
+  /** One captured session. Ring slots without a reply are null. */
   static final class One {
     private final long id;
     private final SessionKey key;
@@ -48,7 +48,7 @@ public final class SessionSnapshot {
       this.ring = ring;
     }
 
-    /** Those that are kept, by growing sequence. */
+    /** The cached replies, in sequence order. */
     List<Reply> replies() {
       List<Reply> kept = new ArrayList<>();
       for (long ahead = 0; ahead < ring.length && ahead <= highest - lowestWanted; ahead++) {
@@ -62,10 +62,10 @@ public final class SessionSnapshot {
     }
   }
 
-  /** A reply on its way back into a session. */
+  /** A cached reply and its sequence number. */
   record Reply(long sequence, Verdict.Duplicate answered) {}
 
-  /** Takes one session when a table is made anew. */
+  /** Receives each session read from a snapshot. */
   interface Receiver {
     void session(
         long id, SessionOpening opening, long lastUsed, long lowestWanted, List<Reply> replies);
@@ -96,7 +96,10 @@ public final class SessionSnapshot {
     }
   }
 
-  /** Hands out what {@link #writeTo} wrote, up to the end of the stream. */
+  /**
+   * Reads the output of {@link #writeTo} to the end of the stream, passing each session to the
+   * receiver.
+   */
   static void read(InputStream in, Receiver receiver) throws IOException {
     byte[] fields = new byte[44];
     for (int got = in.readNBytes(fields, 0, 44); got > 0; got = in.readNBytes(fields, 0, 44)) {
@@ -109,7 +112,13 @@ public final class SessionSnapshot {
       int count = sizes & ((1 << COUNT_BITS) - 1);
 
       if (count > MOST_REPLIES || lowestWanted < 1) {
-        throw new IOException("session " + id + " of a snapshot keeps " + count + " replies");
+        throw new IOException(
+            "session "
+                + id
+                + " in the snapshot has an invalid header: "
+                + count
+                + " replies from sequence "
+                + lowestWanted);
       }
       String name = name(in, sizes >>> COUNT_BITS);
       List<Reply> replies = new ArrayList<>(Math.min(count, 4096));
@@ -124,7 +133,8 @@ public final class SessionSnapshot {
     byte[] bytes = in.readNBytes(length);
     String name = StandardCharsets.US_ASCII.decode(whole(bytes, bytes.length, length)).toString();
     if (!SessionOpening.isName(name)) {
-      throw new IOException("a session of a snapshot has " + length + " bytes that are no name");
+      throw new IOException(
+          "a session in the snapshot has an invalid name of " + length + " bytes");
     }
     return name;
   }
@@ -138,7 +148,12 @@ public final class SessionSnapshot {
         || length > MOST_REPLY_BYTES
         || sequence < lowestWanted
         || sequence - lowestWanted >= MOST_REPLIES) {
-      throw new IOException("reply " + sequence + " of a snapshot has " + length + " bytes");
+      throw new IOException(
+          "reply "
+              + sequence
+              + " in the snapshot has an invalid sequence number or length ("
+              + length
+              + " bytes)");
     }
     if (length == DID_NOT_ENCODE) {
       return new Reply(sequence, new Verdict.Duplicate(index, SessionTable.UNENCODABLE));
@@ -150,7 +165,7 @@ public final class SessionSnapshot {
 
   private static ByteBuffer whole(byte[] bytes, int got, int wanted) throws EOFException {
     if (got < wanted) {
-      throw new EOFException("the sessions of a snapshot end within one of them");
+      throw new EOFException("the session data in the snapshot is truncated");
     }
     return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }

@@ -6,8 +6,10 @@ import io.bowline.raft.runtime.session.SessionTable.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One session of a {@link SessionTable}: its answered sequences stand in a ring, slot {@code
+ * One session of a {@link SessionTable}. Replies are cached in a ring buffer at slot {@code
  * sequence mod length}.
+ *
+ * <p>Owned by the apply stage.
  */
 final class SessionState {
   private static final int SMALLEST_RING = 8;
@@ -15,36 +17,36 @@ final class SessionState {
   final long id;
   final SessionKey key;
 
-  /** Of its opener; empty for none. */
+  /** The name of the client that opened the session, or empty if it has none. */
   final String name;
 
   long lastUsed;
 
-  /** The number of its last use: orders sessions by their last use. */
+  /** The table's use counter at this session's last use, which orders sessions by recency. */
   long used;
 
   long lowestWanted = 1;
 
-  /** Of the replies kept, as they are encoded. */
+  /** The total encoded size of the cached replies. */
   long bytes;
 
-  /** Every sequence above is unanswered. */
+  /** The highest sequence number that has been answered. */
   private long highest;
 
   private Verdict.@Nullable Duplicate[] ring = new Verdict.@Nullable Duplicate[SMALLEST_RING];
 
-  /** A snapshot holds the ring, too: it is copied before it changes. */
+  /** Whether a snapshot shares the ring, which must then be copied before it is modified. */
   private boolean shared;
 
-  /** The mark of each kept reply, in the ring's order: a reply is looked through once. */
+  /** The hash of the reply in each ring slot, so that a reply is hashed only once. */
   private long[] marks = new long[SMALLEST_RING];
 
-  /** What never changes of its marks. */
+  /** Precomputed hash input that never changes. */
   private final long mixedId;
 
   private final long mixedKey;
 
-  /** Its neighbours in the order of last use; itself while it stands nowhere. */
+  /** Links in the circular LRU list. An unlinked session points to itself. */
   SessionState previous = this;
 
   SessionState next = this;
@@ -80,7 +82,7 @@ final class SessionState {
     next = this;
   }
 
-  /** No higher sequence was answered. */
+  /** The highest sequence number that has been answered. */
   long highest() {
     return highest;
   }
@@ -89,7 +91,7 @@ final class SessionState {
     return sequence > highest ? null : ring[slot(sequence)];
   }
 
-  /** Keeps it; returns its mark. */
+  /** Caches a reply and returns its hash. */
   long put(long sequence, Verdict.Duplicate answered) {
     while (sequence - lowestWanted >= ring.length) {
       grow();
@@ -103,7 +105,7 @@ final class SessionState {
     return mark;
   }
 
-  /** Drops what is not wanted any more; returns the sum of its marks. */
+  /** Discards the replies below the sequence number, and returns the sum of their hashes. */
   long discardBelow(long wanted) {
     long discarded = 0;
     for (long sequence = lowestWanted; sequence < wanted && sequence <= highest; sequence++) {
@@ -120,7 +122,7 @@ final class SessionState {
     return discarded;
   }
 
-  /** As it is now; from here on the ring belongs to both. */
+  /** Captures the session for a snapshot, sharing the ring copy-on-write. */
   SessionSnapshot.One capture() {
     shared = true;
     return new SessionSnapshot.One(this, highest, ring);

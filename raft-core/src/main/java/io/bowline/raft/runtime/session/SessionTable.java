@@ -17,74 +17,84 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of a group and the replies they may still ask for (thesis §6.3). Replicated state:
- * called for entries as they are applied, in the order of the log and with their replicated time,
- * and by nothing else; so it is the same on every replica at every index.
+ * The client sessions of a group and their cached replies, which deduplicate retried commands
+ * (thesis §6.3). Only applied entries modify the table, in log order and with replicated time, so
+ * it is identical on all replicas at each index. A command normally costs O(1).
  *
- * <p>A sequence is applied at most once as long as its session lives: what was answered is kept
- * until the client says, by {@code lowestWanted}, that it will not ask again, and what lies below
- * that is never applied any more. A client may be {@code maxRepliesPerSession} ahead of the lowest
- * it wants, and one session keeps at most a sixteenth of {@code maxReplyBytes} before its next
- * command: beyond that a command is not applied, so that the replies are bounded and none has to be
- * forgotten early. Only if all sessions together keep more than {@code maxReplyBytes} the one that
- * keeps most goes.
+ * <p>Each sequence number is applied at most once while its session exists. A reply is cached until
+ * the client acknowledges it by raising {@code lowestWanted}; lower sequence numbers are never
+ * applied afterwards. A command is refused if it is {@code maxRepliesPerSession} or more above
+ * {@code lowestWanted}, or if its session already holds a sixteenth of {@code maxReplyBytes}. This
+ * bounds the cache without discarding replies early. If the total still exceeds {@code
+ * maxReplyBytes}, the largest session is evicted.
  *
- * <p>A session is named by its index and by what its opener has drawn. A request with the second
- * one wrong names none, and moves nothing.
+ * <p>A session is identified by the index of the entry that opened it and a random key chosen by
+ * the client. A request with the wrong key does not affect the session.
  *
- * <p>The order of last use is the log's: the replicated time never falls along it, and sessions
- * used at the same time are told apart by who was used first. What counts of a reply is its length
- * as it is kept, which is the same on every replica as long as its codec gives the same bytes.
+ * <p>Eviction is deterministic: recency follows log order, and reply sizes are equal on all
+ * replicas provided that their codecs produce the same bytes.
+ *
+ * <p>Owned by the apply stage.
  */
 public final class SessionTable {
   /** Stands in for a reply that the codec failed to encode. Compared by identity. */
   public static final Payload UNENCODABLE = Payload.of(new byte[0]);
 
-  /** The table's word on a command before it is applied. */
+  /** The decision on whether to apply a command. */
   public sealed interface Verdict {
-    /** It was applied at {@code index} and answered so: not to be applied again. */
+    /**
+     * The command was already applied at {@code index} with this reply, and must not be applied
+     * again.
+     */
     record Duplicate(long index, Payload reply) implements Verdict {}
 
-    /** Its session keeps too many bytes of replies: not applied now, it may come again. */
+    /** The session holds too many reply bytes. The command is not applied and may be retried. */
     record OverBytes(long allowed, long kept) implements Verdict {}
 
-    /** The verdicts that carry nothing. */
+    /** The verdicts without data. */
     enum Plain implements Verdict {
-      /** Not applied so far: apply it, then {@link SessionTable#record} its reply. */
+      /** The command is new: apply it, then {@link SessionTable#record} its reply. */
       FRESH,
-      /** The session is not known (any more); whether it was applied cannot be told here. */
+      /**
+       * The session is unknown or expired, so an earlier attempt may or may not have been applied.
+       */
       EXPIRED,
-      /** Below what its client still wants, which gave it up: never to be applied. */
+      /**
+       * The client has acknowledged or abandoned this sequence number, so it must not be applied.
+       */
       FORGOTTEN,
-      /** Too far above the lowest its client wants: not applied now, it may come again. */
+      /** The sequence number is too far above {@code lowestWanted}. The command may be retried. */
       BEYOND_WINDOW
     }
   }
 
-  /** One session keeps at most this part of all bytes of replies. */
+  /** A session's reply limit is {@code maxReplyBytes} divided by this number. */
   private static final int SHARE = 16;
 
-  /** A session that was used so lately makes way for no new one. */
+  /** A session unused for this long counts as idle and may be evicted for a new one. */
   private static final long LATELY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final Map<Long, SessionState> sessions = new LinkedHashMap<>();
 
-  /** An opening that is asked again gives the session that it gave before. */
+  /** Sessions by key, so that a retried open request returns the same session. */
   private final Map<SessionKey, SessionState> byKey = new LinkedHashMap<>();
 
-  /** In the order of last use, in a ring: behind it stands the oldest, before it the newest. */
+  /**
+   * Sentinel of the circular LRU list: {@code next} is the oldest session, {@code previous} the
+   * newest.
+   */
   private final SessionState ends = new SessionState(0, new SessionKey(0, 0), 0);
 
   private final SessionNameIndex names = new SessionNameIndex();
   private final ReplySizeTracker bytes = new ReplySizeTracker(sessions.values());
 
-  /** The one used last; it needs no look-up and no move. */
+  /** The most recently used session, cached to skip the lookup and the LRU update. */
   private @Nullable SessionState newest;
 
-  /** No session was used last before this time. */
+  /** A lower bound on the last-use time of every session. */
   private long oldestUse;
 
-  /** How often another session than the one before was used. */
+  /** Incremented whenever a different session becomes the most recently used. */
   private long uses;
 
   private GroupSettings settings;
@@ -99,7 +109,7 @@ public final class SessionTable {
     return settings;
   }
 
-  /** Takes the bounds of a membership that is applied; what is over them goes at once. */
+  /** Adopts the limits of an applied membership, and evicts sessions until they are met. */
   public void settings(GroupSettings changed) {
     settings = changed;
     evict();
@@ -107,9 +117,10 @@ public final class SessionTable {
   }
 
   /**
-   * Opens the session of the entry at {@code index}, or uses the one that was opened with that key:
-   * a client that asks again, because no answer came, must not take the others' room. At the bound
-   * another one goes; where none may, none is opened, and the answer says why.
+   * Opens a session with ID {@code index}. If the key already has a session, reuses it, so that
+   * retries do not fill the table. At {@code maxSessions}, another session is evicted.
+   *
+   * @return null on success, or a refusal if no session can be evicted
    */
   public Refusal.@Nullable Overloaded open(long index, SessionOpening opening, long timeNanos) {
     expire(timeNanos);
@@ -136,7 +147,10 @@ public final class SessionTable {
     return null;
   }
 
-  /** A flood under a name ends that name's sessions; one without a name ends none that works. */
+  /**
+   * Chooses a session to evict, or returns null. A named client that floods the table evicts its
+   * own sessions; an unnamed client can evict only idle ones.
+   */
   private @Nullable SessionState makesWay(SessionOpening opening, long timeNanos) {
     SessionState oldest = ends.next;
     boolean isIdle = timeNanos - oldest.lastUsed >= LATELY_NANOS;
@@ -146,7 +160,7 @@ public final class SessionTable {
     return names.leastUsedOfTheMost(oldest);
   }
 
-  /** Which session {@link #open} has given for that key. */
+  /** Returns the ID of the session that {@link #open} created for the key. */
   public long opened(SessionKey key) {
     SessionState session = byKey.get(key);
     if (session == null) {
@@ -155,7 +169,7 @@ public final class SessionTable {
     return session.id;
   }
 
-  /** Ends a session; says whether it lived. */
+  /** Closes a session, and returns whether it existed. */
   public boolean close(SessionHeader header, long timeNanos) {
     expire(timeNanos);
     SessionState closed = sessions.get(header.session());
@@ -166,7 +180,9 @@ public final class SessionTable {
     return true;
   }
 
-  /** Judges a command, which counts as a use of its session whatever the verdict. */
+  /**
+   * Decides whether to apply a command. This counts as a use of its session, whatever the verdict.
+   */
   public Verdict lookup(SessionHeader header, long timeNanos) {
     expire(timeNanos);
     SessionState session = use(header, timeNanos);
@@ -192,11 +208,12 @@ public final class SessionTable {
         : new Verdict.OverBytes(share, session.bytes);
   }
 
-  /** Keeps the reply to a command that was fresh; before the next look-up. */
+  /** Caches the reply to a fresh command. Must be called before the next {@link #lookup}. */
   public void record(SessionHeader header, long index, Payload reply) {
     SessionState session = newest;
     if (session == null || session.id != header.session()) {
-      throw new IllegalStateException("no look-up came before the record of " + header);
+      throw new IllegalStateException(
+          "record() was called without a preceding lookup() for " + header);
     }
     Verdict.Duplicate answered = new Verdict.Duplicate(index, reply);
     bytes.changing(session);
@@ -206,7 +223,10 @@ public final class SessionTable {
     evictLargestBut(session);
   }
 
-  /** All of it as it is now, for a snapshot: work for each session, and none for a reply. */
+  /**
+   * Captures the table for a snapshot, in time proportional to the number of sessions. Replies are
+   * not copied.
+   */
   public SessionSnapshot capture() {
     List<SessionSnapshot.One> all = new ArrayList<>(sessions.size());
     for (SessionState session = ends.next; session != ends; session = session.next) {
@@ -215,7 +235,7 @@ public final class SessionTable {
     return new SessionSnapshot(all);
   }
 
-  /** The table that a snapshot's sessions give, under the settings of its membership. */
+  /** Reads a table from a snapshot, with the settings of the snapshot's membership. */
   public static SessionTable restore(GroupSettings settings, InputStream captured)
       throws IOException {
     SessionTable table = new SessionTable(settings);
@@ -224,7 +244,7 @@ public final class SessionTable {
     return table;
   }
 
-  /** The table that these records of a state machine give, to which it tells its changes. */
+  /** Loads a table from a durable state machine's records. Later changes go to {@code changes}. */
   public static SessionTable load(
       GroupSettings settings, List<StateRecord> stored, SessionRecords to) {
     SessionTable table = new SessionTable(settings);
@@ -237,7 +257,7 @@ public final class SessionTable {
     return table;
   }
 
-  /** Tells all that is here, and from now on each change. */
+  /** Writes the entire table, and every later change, to {@code changes}. */
   public void keep(SessionRecords to) {
     records = to;
     for (SessionState session = ends.next; session != ends; session = session.next) {
@@ -267,22 +287,22 @@ public final class SessionTable {
     newest = session;
   }
 
-  /** How far a client may be ahead of the lowest it wants. */
+  /** The size of a session's window of unacknowledged sequence numbers. */
   public int maxReplies() {
     return settings.maxRepliesPerSession();
   }
 
-  /** How many sessions live. */
+  /** The number of open sessions. */
   public int size() {
     return sessions.size();
   }
 
-  /** How many bytes their replies have. */
+  /** The total size of the cached replies. */
   long replyBytes() {
     return bytes.total();
   }
 
-  /** Two tables that hold the same have the same; kept up to date, so it costs nothing to ask. */
+  /** A hash of the contents, equal on all replicas at the same index. Maintained incrementally. */
   public long hash() {
     return hash;
   }
@@ -293,7 +313,7 @@ public final class SessionTable {
       session = sessions.get(header.session());
     }
     if (session == null || !session.key.equals(header.key())) {
-      return null; // a stranger's guess is no use of it
+      return null; // a request with the wrong key must not keep the session alive
     }
     use(session, timeNanos);
     return session;
@@ -373,9 +393,8 @@ public final class SessionTable {
     hash -= session.mark() + session.discardBelow(Long.MAX_VALUE);
   }
 
-  @SuppressWarnings("ReferenceEquality")
-  public // a real reply may be empty too
-  static boolean isUnencodable(@Nullable Payload reply) {
+  @SuppressWarnings("ReferenceEquality") // a real reply may be empty too
+  public static boolean isUnencodable(@Nullable Payload reply) {
     return reply == UNENCODABLE;
   }
 }
