@@ -98,7 +98,7 @@ class MailboxTest {
     protected void unknown(String reason) {}
   }
 
-  /** Nobody could ever ask for so much at once otherwise. */
+  /** Otherwise a batch of this size could never be submitted. */
   @Test
   void aBatchThatIsLargerThanTheBoundIsTakenAlone() {
     RuntimeConfig config = AdmissionControlTest.config(2);

@@ -42,7 +42,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole runtime of a group's only member in a {@link ManualEnvironment}, and all that it tells.
+ * Runs a single node in a {@link ManualEnvironment} and records its events, metrics and outcomes.
  */
 public final class ManualNode {
   static final long SNAPSHOT_LOG_BYTES = 80_000;
@@ -69,24 +69,24 @@ public final class ManualNode {
   public final CountingApplier machine = new CountingApplier();
   public final RecordedMetrics metrics = new RecordedMetrics();
 
-  /** Events, and calls of the transport. */
+  /** Listener events and transport calls, in order. */
   public final List<String> told = new ArrayList<>();
 
-  /** Of proposals and reads, in the order in which they ended. */
+  /** The outcomes of proposals and reads, in completion order. */
   public final List<Object> outcomes = new ArrayList<>();
 
   public final NodeSetup setup;
   public final NodeRuntime runtime;
 
-  /** What the transport was told last. */
+  /** The peer addresses last given to the transport. */
   public Map<NodeId, List<String>> dialled = Map.of();
 
-  /** Opens the directory on that world's disk, or makes it; nothing runs yet. */
+  /** Opens or creates the data directory on the environment's disk, without starting the node. */
   public ManualNode(ManualEnvironment world) throws StorageException {
     this(world, Membership.of(Member.voter(Fixture.NODE, "n1:1")));
   }
 
-  /** The same with others in its list, which never come. */
+  /** Creates a node with the given initial members. The other members never connect. */
   ManualNode(ManualEnvironment world, Membership list) throws StorageException {
     this.world = world;
     SegmentedStorage place = Fixture.on(world.disk, Fixture.SMALL);
@@ -130,7 +130,7 @@ public final class ManualNode {
     this.runtime = new NodeRuntime(setup);
   }
 
-  /** One that leads, and has applied its first entry. */
+  /** Starts a node and runs it until it is the leader and has applied its first entry. */
   public static ManualNode leading(ManualEnvironment world) throws StorageException {
     ManualNode node = new ManualNode(world);
     node.runtime.start();
@@ -139,7 +139,7 @@ public final class ManualNode {
     return node;
   }
 
-  /** Hands over a command of that size with five seconds of time; no stage has run yet. */
+  /** Queues a command of this size with a five-second timeout, without running any stage. */
   void offer(int bytes) {
     Proposal proposal =
         new Proposal(
@@ -171,7 +171,7 @@ public final class ManualNode {
     world.run();
   }
 
-  /** Hands over a read with five seconds of time; no stage has run yet. */
+  /** Queues a read with a five-second timeout, without running any stage. */
   void offerRead() {
     note(runtime.read(List.of(query()), false));
   }

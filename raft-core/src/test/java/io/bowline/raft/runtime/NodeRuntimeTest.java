@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The life of a node stage by stage: what it tells, what it counts, and how it ends. */
+/** Tests a node's events, metrics and shutdown by running its stages manually. */
 class NodeRuntimeTest {
   private final ManualEnvironment world = new ManualEnvironment();
   private final ManualNode node = ManualNode.leading(world);
@@ -215,7 +215,7 @@ class NodeRuntimeTest {
     node.offer(1);
     node.propose(1);
 
-    assertThat(node.runtime.haltedBecause()).contains("index 3 threw", "mend the state machine");
+    assertThat(node.runtime.haltedBecause()).contains("index 3 threw", "fix the state machine");
     assertThat(node.outcomes)
         .hasSize(2)
         .allMatch(outcome -> outcome.toString().startsWith("unknown: the state machine threw"));
@@ -229,7 +229,7 @@ class NodeRuntimeTest {
 
     node.runtime.threw("a codec", new OutOfMemoryError("heap"));
 
-    assertThat(node.runtime.haltedBecause()).contains("memory has run out", "heap");
+    assertThat(node.runtime.haltedBecause()).contains("out of memory", "heap");
   }
 
   @Test
@@ -302,7 +302,7 @@ class NodeRuntimeTest {
     assertThat(waiting.world.timers()).isZero();
   }
 
-  /** Calls are taken from an instant before the raft stage is given its core. */
+  /** The node starts accepting requests just before the Raft stage receives the core. */
   @Test
   void aReadThatComesBeforeTheCoreIsRefusedAndHoldsNothing() throws StorageException {
     ManualNode fresh = new ManualNode(new ManualEnvironment());

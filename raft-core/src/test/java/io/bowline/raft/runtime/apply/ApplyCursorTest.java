@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class ApplyCursorTest {
   private static final GroupSettings ONE_SESSION = new GroupSettings(1_000, 1, 16, 0, 1);
 
-  /** There are no commands. */
+  /** An applier that fails if it is called. */
   private static final Applier NONE =
       new Applier() {
         @Override
@@ -35,7 +35,9 @@ class ApplyCursorTest {
         }
       };
 
-  /** The next entry is applied by them, on every replica alike. */
+  /**
+   * The settings must apply from the very next entry, so that replicas agree however they batch.
+   */
   @Test
   void aMembershipBringsTheSettingsOfSessions() {
     List<Member> members = List.of(Member.voter(NodeId.of("n1"), "local:1"));

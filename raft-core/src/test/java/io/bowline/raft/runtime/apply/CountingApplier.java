@@ -9,7 +9,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/** Counts its commands; its snapshot is that number and some padding. */
+/** A state machine that counts commands. Its snapshot is the count plus optional padding. */
 public final class CountingApplier implements Applier, Applier.Snapshots {
   public long count;
   int padding;
@@ -17,7 +17,7 @@ public final class CountingApplier implements Applier, Applier.Snapshots {
   int captures;
   int closedCaptures;
 
-  // What it does besides, such as to throw.
+  // Hooks that let a test inject behaviour, such as an exception.
   public Runnable inApply = () -> {};
   Runnable inCapture = () -> {};
   Runnable inWrite = () -> {};

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a machine with a store of its own keeps for us comes back, and only beside its own log. */
+/**
+ * Tests that a durable state machine's records round-trip and are accepted only with a matching
+ * log.
+ */
 class DurableStateRecordsTest {
   private static final SessionKey KEY = new SessionKey(3, 4);
 
@@ -41,7 +44,7 @@ class DurableStateRecordsTest {
 
   DurableStateRecordsTest() throws StorageException {}
 
-  /** Records by their keys in hex. */
+  /** An in-memory record store with hex-encoded keys. */
   private static final class Store implements Applier.Durable {
     final Map<String, byte[]> values = new TreeMap<>();
 
@@ -60,7 +63,9 @@ class DurableStateRecordsTest {
     }
   }
 
-  /** A snapshot up to 10@3, then 11 to 12 of term 3 and 13 to 14 of term 4. */
+  /**
+   * Creates a snapshot at index 10 of term 3, entries 11-12 in term 3, and entries 13-14 in term 4.
+   */
   private static RaftStorage logOfTwoTerms() throws StorageException {
     CrashDisk disk = new CrashDisk();
     try (RaftStorage first = Fixture.bootstrap(disk)) {
@@ -173,7 +178,7 @@ class DurableStateRecordsTest {
                 assertThatThrownBy(this::open)
                     .as(key)
                     .isInstanceOf(StorageException.class)
-                    .hasMessageContaining("built anew");
+                    .hasMessageContaining("will be rebuilt");
               }
               store.values.put(key, whole);
             });

@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** When a node takes a snapshot, what it tells of it, and what a failure costs. */
+/** Tests snapshot scheduling, reporting and failure handling. */
 class SnapshotCreatorTest {
   /** A command whose frame has 1,000 bytes. */
   private static final int KILOBYTE = 1_000 - Frame.HEADER_BYTES;
@@ -56,7 +56,7 @@ class SnapshotCreatorTest {
     List<Integer> lengths = Stream.generate(this::kilobytesUntilTheNextOne).limit(8).toList();
 
     assertThat(lengths).allSatisfy(length -> assertThat(length).isBetween(80, 101));
-    assertThat(Set.copyOf(lengths)).as("members do not write in step").hasSizeGreaterThan(3);
+    assertThat(Set.copyOf(lengths)).as("snapshot intervals are randomized").hasSizeGreaterThan(3);
   }
 
   @Test
@@ -160,7 +160,7 @@ class SnapshotCreatorTest {
     isNotTaken(Reason.FAILED);
     node.machine.inCapture = () -> {};
 
-    world.files.limitTo(world.files.used() + 100_000); // less than the log keeps for itself
+    world.files.limitTo(world.files.used() + 100_000); // less than the space reserved for the log
     isNotTaken(Reason.DISK_FULL);
 
     node.close();
@@ -214,10 +214,12 @@ class SnapshotCreatorTest {
     world.pass(ManualEnvironment.SECOND);
 
     assertThat(again.runtime.haltedBecause()).contains("cannot be restored", "broken");
-    assertThat(again.machine.count).as("nothing is applied to half a state").isEqualTo(-1);
+    assertThat(again.machine.count)
+        .as("no entry is applied to a partially restored state")
+        .isEqualTo(-1);
   }
 
-  /** The log has every entry, but the machine holds a part of another state by now. */
+  /** The log is complete, but it cannot be replayed onto a partially restored state. */
   @Test
   void aFileThatRotsWhileItIsRestoredLeavesNoStateToGoOnWith() throws StorageException {
     node.snapshot();
@@ -234,7 +236,7 @@ class SnapshotCreatorTest {
     again.runtime.start();
     world.pass(ManualEnvironment.SECOND);
 
-    assertThat(again.runtime.haltedBecause()).contains("no snapshot is whole");
+    assertThat(again.runtime.haltedBecause()).contains("no snapshot is intact");
     assertThat(again.runtime.lastApplied()).isZero();
   }
 

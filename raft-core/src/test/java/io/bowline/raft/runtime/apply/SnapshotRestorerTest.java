@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A process that has no descriptors left does not know whether a snapshot is damaged. */
+/**
+ * Tests that a snapshot is not marked corrupt for unrelated failures, such as running out of file
+ * descriptors.
+ */
 public class SnapshotRestorerTest {
   private static final EntryId LAST = new EntryId(7, 3);
   private static final int STATE_BYTES = 1000;
@@ -85,7 +88,7 @@ public class SnapshotRestorerTest {
     assertThat(snapshots.kept()).isEmpty();
   }
 
-  /** As a leader's may be, which comes while the node runs. */
+  /** A running node can receive such a snapshot from a leader. */
   @Test
   void oneOfAHigherApplicationLevelIsNeitherGivenToTheMachineNorDamaged() throws Exception {
     SnapshotFiles snapshots = Snapshots.on(disk);
@@ -113,7 +116,7 @@ public class SnapshotRestorerTest {
         new Applier.Snapshots() {
           @Override
           public Applier.Captured capture() {
-            throw new AssertionError("nobody asked for a snapshot");
+            throw new AssertionError("unexpected snapshot capture");
           }
 
           @Override

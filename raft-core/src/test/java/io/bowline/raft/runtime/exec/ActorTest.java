@@ -11,11 +11,11 @@ import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Who runs an actor's turns, and how long a borrowed thread is kept. */
+/** Tests actor scheduling, inline execution and retirement. */
 class ActorTest {
   private final ArrayDeque<Runnable> executor = new ArrayDeque<>();
 
-  /** Takes one item a turn; {@code during} happens in each. */
+  /** Consumes one item per iteration and then runs {@code during}. */
   private final class Taker extends Actor {
     final ArrayDeque<String> waiting = new ArrayDeque<>();
     final List<String> taken = new ArrayList<>();
@@ -34,7 +34,7 @@ class ActorTest {
 
     @Override
     public void turn() {
-      assertThat(++depth).as("turns at one time").isEqualTo(1);
+      assertThat(++depth).as("concurrent iterations").isEqualTo(1);
       String item = waiting.poll();
       if (item != null) {
         taken.add(item);
@@ -110,7 +110,7 @@ class ActorTest {
     taker.wakeHere();
 
     assertThat(taker.taken).hasSizeBetween(1, 8);
-    assertThat(executor).as("handed over").hasSize(1);
+    assertThat(executor).as("remaining work was submitted to the executor").hasSize(1);
     while (!executor.isEmpty()) {
       executor.remove().run();
     }

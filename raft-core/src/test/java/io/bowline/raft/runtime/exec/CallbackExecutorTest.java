@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The embedder's callbacks: in order while they come back, overtaken when they do not. */
+/**
+ * Tests that user callbacks run in order, and that a blocked callback does not stall the others.
+ */
 class CallbackExecutorTest {
   private @Nullable RealEnvironment environment;
 
@@ -124,12 +126,12 @@ class CallbackExecutorTest {
   void aThreadIsGivenBackAsItCame() {
     Executor callbacks = callbacks(world(Runnable::run));
     callbacks.execute(() -> Thread.currentThread().interrupt());
-    assertThat(Thread.currentThread().isInterrupted()).as("left by a callback").isFalse();
+    assertThat(Thread.currentThread().isInterrupted()).as("interrupt set by a callback").isFalse();
 
     Thread.currentThread().interrupt();
     callbacks.execute(() -> {});
 
-    assertThat(Thread.interrupted()).as("the owner's own").isTrue();
+    assertThat(Thread.interrupted()).as("interrupt set before the callback").isTrue();
   }
 
   @Test

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** An alarm holds one timer, for its earliest deadline, and never rings early. */
+/** Tests that only the earliest deadline is scheduled and that the timer never fires early. */
 class DeadlineTimerTest {
   private final ManualEnvironment world = new ManualEnvironment();
   private final long start = world.nanoTime();

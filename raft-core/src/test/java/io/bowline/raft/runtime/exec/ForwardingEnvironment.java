@@ -4,7 +4,7 @@ import io.bowline.raft.disk.Disk;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
-/** Another environment, of which a test bends something. */
+/** Delegates to another environment, so that a test can override individual methods. */
 public class ForwardingEnvironment implements NodeEnvironment {
   private final NodeEnvironment straight;
 

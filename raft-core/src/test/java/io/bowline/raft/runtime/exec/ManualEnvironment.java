@@ -22,7 +22,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.random.RandomGenerator;
 
-/** A world without threads: tasks run and time passes when the test says so. */
+/** A single-threaded environment in which the test runs tasks and advances time explicitly. */
 public final class ManualEnvironment implements NodeEnvironment {
   public static final long MILLI = 1_000_000L;
   public static final long SECOND = 1_000 * MILLI;
@@ -32,13 +32,13 @@ public final class ManualEnvironment implements NodeEnvironment {
   public final CrashDisk files = new CrashDisk();
   public final CountingDisk disk = new CountingDisk(files);
 
-  /** Stages that refuse each task. */
+  /** Stages whose executors reject every task. */
   public final Set<Stage> refusing = EnumSet.noneOf(Stage.class);
 
-  /** Stages that have done a task before they return, as a quick thread may. */
+  /** Stages that run a task before {@code execute} returns, as a fast thread might. */
   public final Set<Stage> immediate = EnumSet.noneOf(Stage.class);
 
-  /** Stages whose tasks wait. */
+  /** Stages whose tasks are queued but not run. */
   public final Set<Stage> standing = EnumSet.noneOf(Stage.class);
 
   private final Map<Stage, ArrayDeque<Runnable>> tasks = new EnumMap<>(Stage.class);
@@ -47,7 +47,7 @@ public final class ManualEnvironment implements NodeEnvironment {
   private long now = 1_000 * SECOND;
   private long lastTimer;
 
-  /** Runs tasks until none waits. */
+  /** Runs queued tasks until only paused stages have any left. */
   public void run() {
     for (boolean ran = true; ran; ) {
       ran = false;
@@ -61,7 +61,7 @@ public final class ManualEnvironment implements NodeEnvironment {
     }
   }
 
-  /** Lets time pass, with each timer at its deadline and all that it leads to. */
+  /** Advances time, firing each timer at its deadline and running the resulting tasks. */
   public void pass(long nanos) {
     long end = now + nanos;
     run();
@@ -79,7 +79,7 @@ public final class ManualEnvironment implements NodeEnvironment {
     return tasks.computeIfAbsent(stage, any -> new ArrayDeque<>());
   }
 
-  /** Damages a file under those that have it open. */
+  /** Corrupts a file in place, so that readers that have it open see the damage. */
   public void rot(Path file, long at) {
     try (DiskFile open = files.open(file)) {
       open.write(ByteBuffer.wrap("rotten".getBytes(UTF_8)), at);
@@ -117,7 +117,7 @@ public final class ManualEnvironment implements NodeEnvironment {
   public Executor executor(Stage stage) {
     return task -> {
       if (refusing.contains(stage)) {
-        throw new RejectedExecutionException(stage + " refuses");
+        throw new RejectedExecutionException(stage + " rejected the task");
       } else if (immediate.contains(stage)) {
         task.run();
       } else {

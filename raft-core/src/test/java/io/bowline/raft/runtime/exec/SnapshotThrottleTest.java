@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.disk.CrashDisk;
 import org.junit.jupiter.api.Test;
 
-/** A node moves so many bytes of snapshots a second, and owes nobody what it has not used. */
+/** Tests the snapshot rate limit, which gives no credit for idle time. */
 class SnapshotThrottleTest {
   private static final long MILLI = 1_000_000L;
   private static final int MEBIBYTE = 1 << 20;
 
-  private long now = -7_000 * MILLI; // a monotonic clock begins anywhere
+  private long now = -7_000 * MILLI; // a monotonic clock may be negative
   private final SnapshotThrottle throttle =
       new SnapshotThrottle(
           new ForwardingEnvironment(NodeEnvironment.real("test", Runnable::run, new CrashDisk())) {

@@ -19,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Threads of a stage: who waits for whom. */
+/** Tests when the pool starts, wakes and stops its threads. */
 class StageExecutorTest {
   private final Semaphore threadsLeft = new Semaphore(1_000);
   private final StageExecutor executor = new StageExecutor("stage", 4, this::start);
@@ -207,7 +207,7 @@ class StageExecutorTest {
     assertThat(whoRuns().join()).isSameAs(sleeper);
   }
 
-  /** A parked thread may wake up without a reason. */
+  /** A parked thread may wake spuriously. */
   @Test
   void aThreadThatWokeUpByItselfAndGotStuckIsNotTakenForASleeper() {
     Semaphore holdsFirst = new Semaphore(0);
@@ -225,7 +225,10 @@ class StageExecutorTest {
     holdsFirst.release();
   }
 
-  /** Two threads: the first sleeps, the second runs a task that has handed itself over again. */
+  /**
+   * Returns two workers: the first is parked, and the second runs a task that has resubmitted
+   * itself.
+   */
   private List<Thread> sleepsWhileATaskWaits(Runnable restOfFirstRun, Runnable secondRun) {
     Thread first = whoRuns().join();
     awaitAsleep(first);
@@ -243,7 +246,7 @@ class StageExecutorTest {
             }
             holdsFirst.release();
             awaitAsleep(first);
-            executor.execute(this); // wakes nobody
+            executor.execute(this); // resubmission wakes no worker
             second.complete(Thread.currentThread());
             restOfFirstRun.run();
           }

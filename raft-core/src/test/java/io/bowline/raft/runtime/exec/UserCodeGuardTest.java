@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A call into code that is not the library's: what comes of it, for the caller and the thread. */
+/** Tests how exceptions and interrupts from user code are contained. */
 class UserCodeGuardTest {
   private final UserCodeGuard foreign =
       new UserCodeGuard(
@@ -41,7 +41,7 @@ class UserCodeGuardTest {
     }
   }
 
-  /** Each line of it would be one for every call. */
+  /** Otherwise well-behaved user code would cause warnings. */
   @Test
   void nothingIsToldOfCodeThatLeavesNoInterrupt() {
     ByteArrayOutputStream heard = new ByteArrayOutputStream();

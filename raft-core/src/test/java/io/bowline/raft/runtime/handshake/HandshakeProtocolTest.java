@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The handshake of n1, which is complete, with n2, word for word. */
+/** Tests the handshake of bootstrapped node n1 with n2, message by message. */
 @NullMarked
 class HandshakeProtocolTest {
   private static final GroupId GROUP = GroupId.of("g");
@@ -43,7 +43,7 @@ class HandshakeProtocolTest {
   private static final Incarnation THEIRS = new Incarnation(2, 2);
   private static final StartPair THEIR_START = new StartPair(1, 22);
 
-  /** One stream between the two: what was said and what became of it. */
+  /** A link to n2 that records sent messages, admissions and refusals. */
   private static final class Link implements GroupLink {
     final boolean dialled;
     final boolean forEntries;
@@ -155,7 +155,7 @@ class HandshakeProtocolTest {
 
   private final List<Long> removedAt = new ArrayList<>();
 
-  /** Who could be added. */
+  /** The identified peers, which a membership change could add. */
   private final Set<NodeId> joining = new LinkedHashSet<>();
 
   private final List<GroupWord> tooOld = new ArrayList<>();
@@ -262,7 +262,10 @@ class HandshakeProtocolTest {
     assertThat(earlier.said).hasSize(1).hasOnlyElementsOfType(GroupWord.Answer.class);
   }
 
-  /** Streams overtake each other: without a second hello nothing would ever be said there again. */
+  /**
+   * Messages on different links can be reordered. Without a second hello, this link would stall
+   * forever.
+   */
   @Test
   void anAnswerThatANewerHelloHasOvertakenIsAskedForAnew() {
     protocol.onOpened(forEntries);
@@ -282,7 +285,7 @@ class HandshakeProtocolTest {
 
     answer(Founding.written(record));
 
-    assertThat(forEntries.said).hasSize(1); // its next hello will bring the news
+    assertThat(forEntries.said).hasSize(1); // the peer sends a hello once it has bootstrapped
   }
 
   private Link dialled(Founding founding) {
@@ -296,7 +299,7 @@ class HandshakeProtocolTest {
   @Test
   void aDirectoryIsMetWhereItIsDialledUntilItsNewestStreamIsGone() {
     protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.FRESH)));
-    assertThat(joining).as("who dials may be anywhere").isEmpty();
+    assertThat(joining).as("an inbound link does not verify the peer's address").isEmpty();
     Link older = dialled(Founding.FRESH);
     Link newer = dialled(Founding.complete(record)); // the entry that added it may be overwritten
 
@@ -369,7 +372,7 @@ class HandshakeProtocolTest {
         "n2:1");
   }
 
-  /** Says the dialler's two words on a new stream. */
+  /** Simulates n2 sending Hello and Confirm on a new inbound link. */
   private Link dialsAs(StartPair start) {
     Link link = new Link(false, false);
     protocol.onMessage(link, new GroupWord.Hello(GROUP, 1, startedAs(start)));
@@ -418,15 +421,15 @@ class HandshakeProtocolTest {
   void aWordOutOfTurnIsRefused() {
     Link wrongEnd = new Link(true, true);
     protocol.onMessage(wrongEnd, new GroupWord.Hello(GROUP, 1, they(Founding.complete(record))));
-    isRefused(wrongEnd, "no word for that end");
+    isRefused(wrongEnd, "sent by the wrong end");
 
     protocol.onOpened(forEntries);
     protocol.onMessage(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
-    isRefused(forEntries, "before both sides are complete");
+    isRefused(forEntries, "before both sides completed bootstrap");
 
     protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.written(record))));
     protocol.onMessage(fromThem, new GroupWord.Confirm(GROUP, 1, null));
-    isRefused(fromThem, "before both sides are complete");
+    isRefused(fromThem, "before both sides completed bootstrap");
   }
 
   @Test
@@ -444,6 +447,6 @@ class HandshakeProtocolTest {
 
     protocol.onMessage(fromThem, new GroupWord.Confirm(GROUP, 1, null));
 
-    isRefused(fromThem, "before both sides are complete");
+    isRefused(fromThem, "before both sides completed bootstrap");
   }
 }

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The start of a directory is written once, before anything of it passes. */
+/** Tests that a peer's boot ID is written once, before the peer is admitted. */
 class PeerBootRegistryTest {
   private static final Incarnation MEMBER = Fixture.OTHER.incarnation();
 

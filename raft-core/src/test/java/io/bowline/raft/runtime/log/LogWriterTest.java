@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The log stage alone: its end, its turns, and a storage that does what it should not. */
+/** Tests the log stage's scheduling and shutdown against a fake storage that can fail. */
 class LogWriterTest {
   private static final long IDLE = 100;
 
@@ -62,7 +62,7 @@ class LogWriterTest {
     };
   }
 
-  /** Writes down what is called, and completes when the test says so. */
+  /** Returns a storage that records calls and lets the test complete writes. */
   private RaftStorage storage() {
     return (RaftStorage)
         Proxy.newProxyInstance(
@@ -70,7 +70,7 @@ class LogWriterTest {
             new Class<?>[] {RaftStorage.class},
             (self, method, arguments) -> {
               if (method.getName().equals("logBytes")) {
-                return 0L; // a figure
+                return 0L; // read only for metrics
               } else if (method.getName().equals("onlyHandsOver")) {
                 return onlyHandsOver;
               }
@@ -82,7 +82,7 @@ class LogWriterTest {
                 throw storageThrows;
               }
               if (method.getName().equals("waitNoLonger") && !open.isEmpty()) {
-                open.remove().completed(new IOException("closed before there was room"));
+                open.remove().completed(new IOException("closed while waiting for disk space"));
               }
               if (arguments != null && arguments[arguments.length - 1] instanceof Completion done) {
                 if (completesAtOnce) {
@@ -98,7 +98,7 @@ class LogWriterTest {
   private final class Recorder implements LogWriter.Listener {
     @Override
     public void compacted(long index) {
-      throw new AssertionError("nothing asked for that");
+      throw new AssertionError("unexpected compaction");
     }
 
     @Override
@@ -117,7 +117,7 @@ class LogWriterTest {
 
   private void runAll() {
     for (int turns = 0; !executor.isEmpty(); turns++) {
-      assertThat(turns).as("turns without an end").isLessThan(1_000);
+      assertThat(turns).as("iterations before the writer becomes idle").isLessThan(1_000);
       executor.remove().run();
     }
   }
@@ -139,7 +139,7 @@ class LogWriterTest {
     assertThat(heard).endsWith("closed");
     assertThat(timers).as("cancelled").isEmpty();
 
-    idle.run(); // it was on its way
+    idle.run(); // fires despite the cancellation
 
     runAll();
     assertThat(writer.isStill()).isTrue();
@@ -175,14 +175,17 @@ class LogWriterTest {
     open.remove().completed(null);
 
     assertThat(calls).containsOnlyOnce("saveBallot");
-    assertThat(executor).as("behind the others").hasSize(1);
+    assertThat(executor).as("the writer is requeued after one write").hasSize(1);
     runAll();
     assertThat(heard).containsExactly("durable 1");
     open.remove().completed(null);
     assertThat(heard).containsExactly("durable 1", "durable 2");
   }
 
-  /** As a real disk does: nobody wakes the writer for the entries behind the ballot. */
+  /**
+   * A real disk completes synchronously, so no later wakeup arrives for entries queued after a term
+   * and vote.
+   */
   @Test
   void whatWaitsBehindAWriteThatCompletesAtOnceIsWrittenToo() {
     completesAtOnce = true;

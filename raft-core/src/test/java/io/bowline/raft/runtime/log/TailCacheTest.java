@@ -69,19 +69,19 @@ public class TailCacheTest {
     TailCache tail = threeDurableBatches();
 
     tail.applied(6);
-    assertThat(tail.cut(1, 9, 1)).as("a peer has it to read").isNotNull();
+    assertThat(tail.cut(1, 9, 1)).as("a peer still needs the entry").isNotNull();
 
     tail.readers().sent(SLOW, 3);
     tail.applied(6);
 
     assertThat(tail.cut(2, 9, 1)).isNull();
-    assertThat(tail.cut(3, 9, 1)).as("its batch is read in part").isNotNull();
+    assertThat(tail.cut(3, 9, 1)).as("the peer has read only part of the batch").isNotNull();
   }
 
   @Test
   void whatApplyHasNotReadStays() {
     TailCache tail = threeDurableBatches();
-    tail.readers(); // another leadership
+    tail.readers(); // a role change discards the peer positions
 
     tail.applied(1);
     assertThat(tail.cut(2, 9, 1)).isNotNull();
@@ -95,7 +95,7 @@ public class TailCacheTest {
   void whoFellBehindTheBoundHoldsNothing() {
     TailCache tail = threeDurableBatches();
     tail.append(batch(7, 2, 1));
-    tail.append(batch(9, 2, 1)); // over the bound by two batches
+    tail.append(batch(9, 2, 1)); // two batches over the limit
     tail.applied(6);
     assertThat(tail.cut(2, 9, 1)).isNull();
     assertThat(tail.cut(7, 9, 1)).as("not durable").isNotNull();
@@ -107,7 +107,10 @@ public class TailCacheTest {
     assertThat(tail.cut(9, 10, 1)).isNotNull();
   }
 
-  /** Entries 1 to 6 by two; bounds of three batches and of one; a peer that is to get the 2nd. */
+  /**
+   * Caches entries 1-6 in batches of two. The limit is three batches, or one once they are
+   * consumed. A peer needs entry 2 next.
+   */
   private static TailCache threeDurableBatches() {
     TailCache tail = new TailCache(6L * FRAME, 2L * FRAME);
     tail.append(batch(1, 2, 1));

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** After how long each trouble shows, row by row of docs/operations/health.md. */
+/** Tests when each problem listed in docs/operations/health.md is reported. */
 class HealthStateTest {
   private static final Path PAGE = Path.of("..", "docs", "operations", "health.md");
   private static final long T = 1_000;
@@ -128,11 +128,11 @@ class HealthStateTest {
     assertThat(health.trouble(now)).isEqualTo(Trouble.APPLY_STUCK);
 
     health.applies(8, 9, true, now);
-    assertThat(health.trouble(now)).as("it moved").isNull();
+    assertThat(health.trouble(now)).as("apply made progress").isNull();
 
     after(T);
     health.applies(9, 9, false, now);
-    assertThat(health.trouble(now)).as("nothing waits").isNull();
+    assertThat(health.trouble(now)).as("no work is pending").isNull();
   }
 
   @Test
@@ -140,7 +140,9 @@ class HealthStateTest {
     HealthState started = new HealthState(T);
     started.leader(true);
     started.applies(0, 0, false, now);
-    assertThat(started.trouble(now)).as("nothing is known yet").isEqualTo(Trouble.BEHIND);
+    assertThat(started.trouble(now))
+        .as("the commit index is not known yet")
+        .isEqualTo(Trouble.BEHIND);
 
     started.applies(100, 900, true, now);
     assertThat(started.trouble(now)).isEqualTo(Trouble.BEHIND);

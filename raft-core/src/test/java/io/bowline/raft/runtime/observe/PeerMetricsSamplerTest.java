@@ -103,7 +103,7 @@ class PeerMetricsSamplerTest {
     figures.turned(
         SECOND / 5,
         () -> {
-          throw new AssertionError("a picture was made");
+          throw new AssertionError("status was requested within the sampling interval");
         });
   }
 }

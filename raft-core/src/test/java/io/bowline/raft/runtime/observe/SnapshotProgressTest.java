@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 
-/** Who looks sees each transfer from its first part to its last one, as long as it goes on. */
+/** Tests that a transfer is listed for as long as it makes progress. */
 class SnapshotProgressTest {
   private static final NodeId PEER = NodeId.of("n2");
 
@@ -57,7 +57,7 @@ class SnapshotProgressTest {
     assertThat(board.underWay()).isEmpty();
 
     work.reached(10);
-    assertThat(board.underWay()).as("it begins anew").hasSize(1);
+    assertThat(board.underWay()).as("a restarted transfer is listed again").hasSize(1);
   }
 
   @Test
@@ -69,7 +69,7 @@ class SnapshotProgressTest {
     tenSecondsPass();
 
     assertThat(board.underWay()).isEmpty();
-    assertThat(timers).as("nobody waits for anything").isEmpty();
+    assertThat(timers).as("no timer runs without an operation").isEmpty();
   }
 
   @Test

@@ -23,13 +23,14 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@link SnapshotTransfer} at both ends: what a transfer holds, for how long, and what it tells.
+ * Tests resource use and progress reporting of {@link SnapshotTransfer} on the sender and the
+ * receiver.
  */
 class SnapshotChunkTransferTest {
   private static final int STATE_BYTES = 300_000;
   private static final Effect.StoreSnapshot FROM = new Effect.StoreSnapshot(Fixture.SELF, 3, 1);
 
-  /** One node's transfers, and what they hand to its raft stage. */
+  /** One side of a transfer, with the results that it posts to the Raft stage. */
   private static final class End {
     final ManualEnvironment world = new ManualEnvironment();
     final List<TransferResult> items = new ArrayList<>();
@@ -78,7 +79,7 @@ class SnapshotChunkTransferTest {
     return Objects.requireNonNull(((TransferResult.ChunkRead) leader.items.remove(0)).chunk());
   }
 
-  /** Where the next part begins. */
+  /** Transfers one chunk and returns the offset of the next. */
   private long carry(long index, long offset) {
     follower.transfer.store(FROM, part(index, offset));
     follower.world.run();
@@ -140,7 +141,9 @@ class SnapshotChunkTransferTest {
     carry(5, 4096);
 
     for (End end : List.of(leader, follower)) {
-      assertThat(end.world.timers()).as("one to tidy up, one for the log").isEqualTo(2);
+      assertThat(end.world.timers())
+          .as("one timer for cleanup, one for progress logging")
+          .isEqualTo(2);
       end.world.pass(LATELY_NANOS * 3 / 4);
       assertThat(end.openSnapshots()).isOne();
       end.world.pass(LATELY_NANOS);

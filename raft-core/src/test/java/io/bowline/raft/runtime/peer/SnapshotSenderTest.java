@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A snapshot on its way holds a file, and the log behind it, as long as somebody takes it. */
+/** Tests which snapshot a peer is sent, and how long a transfer pins the snapshot and the log. */
 class SnapshotSenderTest {
   private static final int STATE_BYTES = 200_000;
   private static final Peer PEER = Fixture.OTHER;
@@ -64,14 +64,14 @@ class SnapshotSenderTest {
     part(null, 0, 1);
     Snapshots.publish(files, 15, 0, STATE_BYTES);
     Snapshots.publish(files, 20, 0, STATE_BYTES);
-    assertThat(files.neededFrom()).as("the one that is sent").isEqualTo(10);
+    assertThat(files.neededFrom()).as("the snapshot being sent").isEqualTo(10);
 
-    assertThat(outlet.letGoIdle()).as("it is still sent").isTrue();
+    assertThat(outlet.letGoIdle()).as("the transfer is still open").isTrue();
 
     now += SnapshotSender.LATELY_NANOS;
 
     assertThat(outlet.letGoIdle()).isFalse();
-    assertThat(files.neededFrom()).as("the older one of two").isEqualTo(15);
+    assertThat(files.neededFrom()).as("the older of the two retained snapshots").isEqualTo(15);
   }
 
   @Test
@@ -95,7 +95,7 @@ class SnapshotSenderTest {
 
     assertThat(asked(id, 2L * STATE_BYTES, 1)).isNull();
 
-    assertThat(part(id, 0, 1).offset()).as("it is not taken for damaged").isZero();
+    assertThat(part(id, 0, 1).offset()).as("the snapshot is not marked corrupt").isZero();
   }
 
   @Test
@@ -105,7 +105,7 @@ class SnapshotSenderTest {
     assertThat(asked(null, 0, 6)).isNull();
     assertThat(asked(null, 0, 6)).isNull();
 
-    assertThat(taken).as("while that one is on its way").isOne();
+    assertThat(taken).as("only one snapshot is requested").isOne();
   }
 
   @Test
@@ -124,7 +124,7 @@ class SnapshotSenderTest {
   void aPeerThatWasGivenUpWaitsTwiceAsLongEachTimeUpToABound() throws IOException {
     Snapshots.publish(files, 5, 0, 100);
     part(null, 0, 1);
-    assertThat(outlet.letGo(4)).as("it keeps no log up to there").isNull();
+    assertThat(outlet.letGo(4)).as("the transfer does not pin this index").isNull();
 
     for (int seconds : new int[] {10, 20, 40, 80, 160, 320, 640, 640}) {
       assertThat(outlet.letGo(5)).isEqualTo(PEER.id());

@@ -25,7 +25,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** An operator's wish reaches the core, and its end and its progress reach the operator, once. */
+/**
+ * Tests that a membership change reaches the core, reports its progress and completes exactly once.
+ */
 class AdminRequestsTest {
   private static final Peer NEW = Fixture.OTHER;
   private static final MemberChange ADD = new MemberChange.AddVoter(NEW.id(), "n2:1");
@@ -101,7 +103,7 @@ class AdminRequestsTest {
     wish(requests, ADD);
     world.run();
 
-    wish(requests, ADD); // not begun yet
+    wish(requests, ADD); // still queued when the node closes
     CompletableFuture<?> unused = node.runtime.close(0);
     world.run();
 
@@ -133,7 +135,7 @@ class AdminRequestsTest {
     node.runtime.lifecycle().onRemoved(7);
     world.run();
     node.propose(1);
-    assertThat(node.dialled).as("its last words may be on their way").isNotEmpty();
+    assertThat(node.dialled).as("connections stay open for messages in flight").isNotEmpty();
     world.pass(5 * SECOND);
 
     assertThat(node.told)

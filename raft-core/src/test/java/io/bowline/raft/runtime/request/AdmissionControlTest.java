@@ -99,7 +99,7 @@ public class AdmissionControlTest {
     assertThat(admission.pendingProposals()).isEqualTo(1);
   }
 
-  /** Little room, and a mailbox for so many proposals and reads. */
+  /** Returns a configuration with small limits and the given mailbox capacity. */
   public static RuntimeConfig config(int maxMailboxItems) {
     return new RuntimeConfig(
         maxMailboxItems,

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** There is always work: how many entries does a turn take in the end? */
+/**
+ * Tests the batch size that the model converges to under constant load. Mistaking a fixed cost for
+ * a per-entry cost would keep batches tiny.
+ */
 class ApplyCostModelTest {
   private static final long MILLI = 1_000_000L;
 
@@ -37,7 +40,7 @@ class ApplyCostModelTest {
     assertThat(after(10, count -> 25 * MILLI)).isGreaterThan(1000);
   }
 
-  /** A turn cannot be short there; half of it is for the entries. */
+  /** The target duration is unreachable, so the entries get as much time as the fixed cost. */
   @Test
   void whereATurnCostsMoreThanItMayTakeItTakesManyToo() {
     oneByOne(count -> 150 * MILLI);
@@ -87,6 +90,6 @@ class ApplyCostModelTest {
     }
 
     assertThat(cost.fits()).isEqualTo(13);
-    assertThat(Math.round(cost.of(100) / MILLI)).as("in eight turns").isEqualTo(380);
+    assertThat(Math.round(cost.of(100) / MILLI)).as("eight batches").isEqualTo(380);
   }
 }

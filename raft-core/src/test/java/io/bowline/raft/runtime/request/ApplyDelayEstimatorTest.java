@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.Refusal;
 import org.junit.jupiter.api.Test;
 
-/** How long a new call would wait for apply, by what apply has taken of late. */
+/** Tests the estimate of a new request's wait from recent apply timings. */
 class ApplyDelayEstimatorTest {
   private final ApplyDelayEstimator pace = new ApplyDelayEstimator(800 * MILLI);
   private long now = 5_000 * MILLI;
@@ -33,7 +33,7 @@ class ApplyDelayEstimatorTest {
   void entriesReadsAndTheRunningTurnAddUp() {
     applies(20, 200);
     answers(40, 200);
-    answers(0, 100); // all of them had ended
+    answers(0, 100); // all queries had already expired
     assertThat(pace.refusal(60, 40, now)).isNull();
     assertThat(pace.refusal(60, 41, now)).isEqualTo(waits(805));
 

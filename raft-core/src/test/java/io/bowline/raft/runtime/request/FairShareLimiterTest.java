@@ -20,7 +20,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Who floods a node leaves room for who asks now and then; who is alone has all of it. */
+/**
+ * Tests that a flooding caller leaves capacity for a light caller, and that a sole caller may use
+ * all of it.
+ */
 class FairShareLimiterTest {
   private static final int MANY = 1_000_000;
   private static final long SECOND = 1_000_000_000;
@@ -58,7 +61,7 @@ class FairShareLimiterTest {
     return new ReplyBuffer(new RecordedReplies());
   }
 
-  /** Session 0 is none. */
+  /** Submits proposals. Session 0 means no session. */
   private @Nullable Refusal propose(@Nullable ReplyBuffer connection, long session, int count) {
     List<Written> calls =
         Stream.generate(() -> new Written(connection, session)).limit(count).toList();
@@ -97,7 +100,10 @@ class FairShareLimiterTest {
     }
   }
 
-  /** The flood fills the bound and turns the other away once; from then on it leaves a fifth. */
+  /**
+   * Asserts that a flood fills the limit, but leaves a fifth free after another caller has been
+   * refused once.
+   */
   private void floodLeavesRoom(
       String bound, int fit, Supplier<@Nullable Refusal> floods, Supplier<@Nullable Refusal> asks) {
     assertThat(flood(floods)).isEqualTo(bound);
@@ -194,7 +200,7 @@ class FairShareLimiterTest {
   void theTimeOfTheStateMachineIsShared() {
     node(MANY, MANY, MANY, MANY);
     admission.pace().begins(0);
-    admission.pace().applied(8, 8, 80_000_000); // 10 ms each, and 500 ms may wait
+    admission.pace().applied(8, 8, 80_000_000); // 10 ms each; the backlog limit is 500 ms
 
     floodLeavesRoom(
         "applyBacklogMillis", 50, () -> propose(flooder, 7, 1), () -> propose(asker, 8, 1));
@@ -279,7 +285,7 @@ class FairShareLimiterTest {
 
     @Override
     protected Answer run(long lastApplied) {
-      throw new AssertionError("nothing is read here");
+      throw new AssertionError("unexpected query");
     }
 
     @Override

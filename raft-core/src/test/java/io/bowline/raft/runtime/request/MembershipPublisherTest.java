@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Clients hear of committed memberships only, once, and while they are connected. */
+/** Tests that connected clients receive each change of the committed member addresses once. */
 class MembershipPublisherTest {
   private static final GroupId GROUP = GroupId.of("g");
   private static final FoundingId FOUNDING = new FoundingId(1, 2);

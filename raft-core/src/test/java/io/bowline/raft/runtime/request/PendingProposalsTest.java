@@ -135,7 +135,7 @@ class PendingProposalsTest {
     assertThat(told()).containsExactly("early unknown");
   }
 
-  /** As the mailbox takes them. */
+  /** Reserves admission capacity for the proposals, as the mailbox does. */
   private List<Told> admitted(Told... proposals) {
     admission.proposals(proposals.length, proposals.length * (long) Frame.HEADER_BYTES);
     return List.of(proposals);

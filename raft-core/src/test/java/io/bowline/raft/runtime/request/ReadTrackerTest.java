@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reads that have ended are let go, also when no other read comes behind them. */
+/** Tests that expired reads are released even if no further read arrives. */
 class ReadTrackerTest {
   private final CompletionBatch outcomes =
       new CompletionBatch(new AdmissionControl(ManualNode.CONFIG, () -> 0));
@@ -31,7 +31,7 @@ class ReadTrackerTest {
     return new Query(ReadMode.linearizable(), 0, deadline, null) {
       @Override
       protected Answer run(long lastApplied) {
-        throw new AssertionError("nothing is applied");
+        throw new AssertionError("an expired query must not run");
       }
 
       @Override
@@ -58,6 +58,7 @@ class ReadTrackerTest {
     outcomes.deliver(Runnable::run);
     assertThat(told)
         .hasSize(2)
-        .allMatch(late -> late.toString().contains(confirmed ? "it was confirmed" : "no quorum"));
+        .allMatch(
+            late -> late.toString().contains(confirmed ? "the read was confirmed" : "no quorum"));
   }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A turn answers a bounded share of the reads, so that the state machine has time to apply. */
+/** Tests that each iteration answers a bounded number of reads, so that writes are not starved. */
 class WaitingReadsTest {
   private final ManualEnvironment world = new ManualEnvironment();
   private final ApplyDelayEstimator pace = new ApplyDelayEstimator(200 * ManualEnvironment.MILLI);
@@ -72,7 +72,7 @@ class WaitingReadsTest {
     assertThat(answered).isEqualTo(512 + 16);
   }
 
-  /** Four fit into one turn, twenty do not. */
+  /** Four reads fit into one iteration; twenty do not. */
   @ParameterizedTest
   @ValueSource(ints = {4, 20})
   void admissionLearnsWhatAReadTakes(int count) {

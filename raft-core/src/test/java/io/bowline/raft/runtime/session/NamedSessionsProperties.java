@@ -20,7 +20,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
-/** Sessions with names against a list, across snapshots and stored records. */
+/**
+ * Compares the eviction of named sessions with a list-based model, across snapshots and reloads.
+ */
 class NamedSessionsProperties {
   private static final int MOST = 6;
   private static final GroupSettings SETTINGS =

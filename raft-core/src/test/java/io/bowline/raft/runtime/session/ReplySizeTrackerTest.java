@@ -7,9 +7,7 @@ import io.bowline.raft.runtime.request.AccessCountingList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * The sessions are put in order once while they are near their bound, not for each one that goes.
- */
+/** Tests that sessions are sorted once while near the size limit, not for every eviction. */
 class ReplySizeTrackerTest {
   private static final long ALLOWED = 100;
 

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Stored change by change and loaded again, a session table is what it was, in all it will do. */
+/** Tests that a session table reloaded from its incremental records equals the original. */
 class SessionRecordsTest {
   private final Map<String, byte[]> stored = new TreeMap<>();
 
@@ -87,7 +87,7 @@ class SessionRecordsTest {
         SessionTable loaded = SessionTable.load(settings, all(), next);
         assertThat(loaded.hash()).isEqualTo(table.hash());
         assertThat(bytes(loaded)).isEqualTo(bytes(table));
-        if (random.nextBoolean()) { // the process was started again
+        if (random.nextBoolean()) { // simulate a restart
           table = loaded;
           changes = next;
         }

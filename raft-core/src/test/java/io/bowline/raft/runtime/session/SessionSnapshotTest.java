@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The sessions of a snapshot are believed only if they are whole and their numbers can be. */
+/** Tests that truncated or out-of-range session data in a snapshot is rejected. */
 class SessionSnapshotTest {
-  /** One session that says that it keeps so many replies, and one reply with three bytes. */
+  /** Encodes a session that declares {@code count} replies, followed by one three-byte reply. */
   private static byte[] session(long lowestWanted, int count, long sequence, int length) {
     ByteBuffer out = ByteBuffer.allocate(44 + 20 + 3).order(ByteOrder.LITTLE_ENDIAN);
     out.putLong(7).putLong(1).putLong(2).putLong(100).putLong(lowestWanted).putInt(count);
@@ -43,15 +43,15 @@ class SessionSnapshotTest {
 
   @ParameterizedTest
   @CsvSource({
-    "0, 1, 1, 3, keeps",
-    "1, -1, 1, 3, keeps",
-    "1, 1048577, 1, 3, keeps",
-    "1, 1048576, 1, 3, end within",
+    "0, 1, 1, 3, invalid header",
+    "1, -1, 1, 3, invalid header",
+    "1, 1048577, 1, 3, invalid header",
+    "1, 1048576, 1, 3, truncated",
     "5, 1, 4, 3, reply 4",
     "5, 1, 1048581, 3, reply 1048581",
     "1, 1, 1, -2, reply 1",
     "1, 1, 1, 1073741825, reply 1",
-    "1, 1, 1, 1073741824, end within"
+    "1, 1, 1, 1073741824, truncated"
   })
   void aNumberThatCannotBeIsRefused(
       long lowestWanted, int count, long sequence, int length, String why) {

@@ -25,9 +25,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The table against a model that keeps everything in plain lists and searches them from end to end.
- */
+/** Compares the session table with a simple list-based reference model. */
 class SessionTableProperties {
   private static final long LIFETIME = TimeUnit.SECONDS.toNanos(300);
   private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
@@ -104,7 +102,7 @@ class SessionTableProperties {
     assertThat(one.hash()).isNotEqualTo(before);
   }
 
-  /** A replica that begins with a snapshot goes on as the ones that applied everything. */
+  /** A replica restored from a snapshot must behave like one that applied every entry. */
   @Property(tries = 1_000, edgeCases = EdgeCasesMode.NONE)
   void aRestoredTableGoesOnAsTheCapturedOneDid(
       @ForAll("scripts") List<Step> script, @ForAll("scripts") List<Step> later)
@@ -119,7 +117,7 @@ class SessionTableProperties {
     List<Object> answers = first.play(table, later);
 
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    captured.writeTo(bytes); // only now: what came later is not in it
+    captured.writeTo(bytes); // written late, to check that later changes do not leak in
     SessionTable restored =
         SessionTable.restore(WIDE, new ByteArrayInputStream(bytes.toByteArray()));
 
@@ -138,7 +136,7 @@ class SessionTableProperties {
     return new SessionHeader(id, key, step.sequence(), lowest);
   }
 
-  /** Steps on their way to a table, and where in the log they are. */
+  /** Applies steps to a table, tracking the log index and the replicated time. */
   private static final class Run {
     private final List<Long> opened;
     private long time;
@@ -209,7 +207,10 @@ class SessionTableProperties {
     COMMAND
   }
 
-  /** {@code session} counts back from the one opened last; some are gone, some never were. */
+  /**
+   * One operation. {@code session} counts back from the last opened session, and may name one that
+   * does not exist.
+   */
   record Step(
       Kind kind,
       int session,
@@ -223,9 +224,9 @@ class SessionTableProperties {
     }
   }
 
-  /** What the specification says, without a thought for speed. */
+  /** A direct, unoptimized implementation of the session rules. */
   private static final class Model {
-    /** In the order of last use. */
+    /** Least recently used first. */
     final List<Session> sessions = new ArrayList<>();
 
     private final List<Long> everOpened = new ArrayList<>();
@@ -292,7 +293,7 @@ class SessionTableProperties {
     void record(SessionHeader header, long index, Payload reply) {
       Session session = find(header);
       if (session == null) {
-        throw new AssertionError("recorded in a session that is not there");
+        throw new AssertionError("recorded a reply for an unknown session");
       }
       assertThat(session.applied).as("applied at most once").doesNotContain(header.sequence());
       session.applied.add(header.sequence());
@@ -304,7 +305,7 @@ class SessionTableProperties {
       return sessions.stream().mapToLong(Session::bytes).sum();
     }
 
-    /** Of equals the first in the order of last use. */
+    /** Evicts the largest sessions, breaking ties by least recent use. */
     private void evictLargestBut(@Nullable Session inUse) {
       while (bytes() > settings.maxReplyBytes()) {
         Session largest =

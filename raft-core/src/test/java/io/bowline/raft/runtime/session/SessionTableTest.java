@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 public class SessionTableTest {
-  /** Of the session that is opened at that index. */
+  /** The test key for the session opened at this index. */
   public static SessionKey key(long session) {
     return new SessionKey(7, session);
   }
@@ -246,7 +246,7 @@ public class SessionTableTest {
         .isInstanceOf(IllegalStateException.class);
   }
 
-  /** Apply stands still meanwhile; the best of twenty, for a collection may fall into one. */
+  /** Capturing blocks the apply stage. The best of twenty runs is used, to exclude GC pauses. */
   @Test
   void tenThousandSessionsOf64RepliesAreCapturedInAMoment() {
     SessionTable large = new SessionTable(GroupSettings.defaults());
@@ -268,7 +268,7 @@ public class SessionTableTest {
     assertThat(shortest).isLessThan(TimeUnit.MILLISECONDS.toNanos(5));
   }
 
-  /** It is told by being this very object: a session's retry must hear the same. */
+  /** The marker is compared by identity, and a retry after a restore must get the same outcome. */
   @Test
   void aReplyThatDidNotEncodeIsStillKnownAfterARestore() throws Exception {
     open(5, 0);
