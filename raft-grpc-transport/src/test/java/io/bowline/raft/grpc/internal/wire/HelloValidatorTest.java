@@ -298,8 +298,10 @@ class HelloValidatorTest {
     await()
         .until(
             () ->
-                !warnings.of("invalid message from a peer", "a later term than its own").isEmpty());
-    await().until(() -> !warnings.of("peer gone", "a later term than its own").isEmpty());
+                !warnings
+                    .of("invalid message from a peer", "a later term than the message")
+                    .isEmpty());
+    await().until(() -> !warnings.of("peer gone", "a later term than the message").isEmpty());
     assertThat(n2.received).hasSize(1);
     await().until(() -> n1.send(n2, vote(n1)));
   }
