@@ -9,7 +9,10 @@ import io.bowline.raft.testkit.simulation.Names;
 import java.util.Arrays;
 import java.util.function.Predicate;
 
-/** The highest index that each machine has applied in any life: what a watch is held against. */
+/**
+ * Checks that a watch succeeds only after the requested voters have applied its index. Tracks the
+ * highest index that each node has applied, across restarts.
+ */
 public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
   private final ProtocolChecks protocol;
   private final long[] highest;
@@ -26,13 +29,19 @@ public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
   @Override
   public void sent(int from, int to, Message message) {}
 
-  /** It may have said that it has applied more, and nobody can know better. */
+  /**
+   * A corrupted message may overstate the sender's applied index, so any index is accepted for that
+   * sender from now on.
+   */
   @Override
   public void misheard(int from, int to) {
     highest[from] = Long.MAX_VALUE;
   }
 
-  /** That node says so, of a membership that it may have gone by when it was asked. */
+  /**
+   * Fails unless the voters in {@code reach} have applied the index, under a membership that the
+   * node may have used since {@code askedAt}.
+   */
   void require(int slot, long index, Reach reach, long askedAt) {
     Predicate<Member> has = member -> highest[Names.slot(member.id())] >= index;
     boolean isSo =
@@ -47,11 +56,11 @@ public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
       throw protocol.fail(
           "WATCH_IS_TRUE",
           slot,
-          "says that "
+          "reported index "
               + index
-              + " is applied on "
+              + " as applied on "
               + reach
-              + ", they have "
+              + ", but the applied indexes are "
               + Arrays.toString(highest));
     }
   }

@@ -5,28 +5,28 @@ import io.bowline.raft.storage.Identity;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The starts of one machine's directory, counted by the world (identity 11): each one that was read
- * to its end has its own number, and one that was cut short may have taken one.
+ * Checks that every completed start of a replica increments its boot counter (identity 11). An
+ * interrupted start may also have incremented it.
  */
 public final class BootCounterChecks {
   private @Nullable Incarnation directory;
   private long counter;
   private long replaced;
 
-  /** Processes that tried since a directory was last opened. */
+  /** Start attempts since the data directory was last opened. */
   private int tried;
 
-  /** A process begins to start. */
+  /** Records that a process has begun to start. */
   public void begins() {
     tried++;
   }
 
   /**
-   * A process has read that identity.
+   * Checks the boot counter that a starting process has read.
    *
-   * @param replacements how often the machine was given another disk: of an older copy and of its
-   *     starts nothing is known
-   * @return what is wrong with it, or {@code null}
+   * @param replacements how often the disk has been replaced; the first start on a replacement is
+   *     not checked because its earlier counter is unknown
+   * @return the violation, or {@code null} if there is none
    */
   @Nullable String opened(Identity found, long replacements) {
     long before = found.incarnation().equals(directory) ? counter : 0;
@@ -36,13 +36,13 @@ public final class BootCounterChecks {
     String wrong = null;
     if (isKnown && (found.startCounter() <= before || found.startCounter() > most)) {
       wrong =
-          "is start "
-              + found.startCounter()
-              + " of a directory that had "
+          "boot counter went from "
               + before
-              + ", and "
+              + " to "
+              + found.startCounter()
+              + " after "
               + tried
-              + " processes tried since";
+              + " start attempts";
     }
     directory = found.incarnation();
     counter = found.startCounter();

@@ -28,10 +28,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the group was founded: what each machine's directory has written durably. A group is founded
- * once (identity 4): a founding is complete only when every directory that its record names has
- * written that record, and nobody completes another one while a directory lives that is complete
- * under the first.
+ * Checks that a group is bootstrapped only once (identity 4). A replica may complete bootstrap only
+ * after every replica in the bootstrap record has written that record durably. No two existing
+ * replicas may have completed different records.
  */
 public final class BootstrapChecks {
   private final Simulation simulation;
@@ -40,15 +39,13 @@ public final class BootstrapChecks {
   private final MemberIncarnations members;
   private final Set<NodeId> invited = new TreeSet<>();
 
-  /** So many of the first machines found the group; the others may join it. */
+  /** Number of initial members. They occupy the lowest slots; other nodes may join later. */
   private int founders;
 
-  /**
-   * Directories that were lost after they had written a record: it may be completed all the same.
-   */
+  /** Replicas lost after writing a bootstrap record. The others can still complete that record. */
   private int lostWriters;
 
-  /** By founding: the directories that have written its record, lost ones too. */
+  /** The replicas that have written each bootstrap record, including lost replicas. */
   private final Map<FoundingId, Set<Incarnation>> writers = new HashMap<>();
 
   BootstrapChecks(Simulation simulation, MemberIncarnations members, int nodes) {
@@ -60,29 +57,32 @@ public final class BootstrapChecks {
     Arrays.fill(written, Founding.FRESH);
   }
 
-  /** How many of the first machines found the group. */
+  /** Returns the number of initial members. */
   public int founders() {
     return founders;
   }
 
-  /** Only so many of the first machines found the group. */
+  /** Makes only the first {@code count} nodes initial members. */
   public void founders(int count) {
     founders = count;
   }
 
-  /** The directory on that machine; {@code null} if no process has opened its disk yet. */
+  /** Returns the replica in the slot, or {@code null} if no process has opened its disk yet. */
   public @Nullable Peer directory(int slot) {
     Incarnation own = directory[slot];
     return own == null ? null : new Peer(Names.id(slot), own);
   }
 
-  /** Whether that member's directory is the one on its machine; of one that names none, any is. */
+  /**
+   * Whether the member's incarnation still exists on its machine. Always true for a member without
+   * an incarnation.
+   */
   public boolean isThere(Member member) {
     Incarnation named = member.incarnation();
     return named == null || named.equals(directory[Names.slot(member.id())]);
   }
 
-  /** A process has opened that directory, and read so from it. */
+  /** Records the incarnation that a starting process found on disk. */
   void opened(int slot, Incarnation incarnation) {
     if (!incarnation.equals(directory[slot])) {
       directory[slot] = incarnation;
@@ -90,19 +90,19 @@ public final class BootstrapChecks {
     }
   }
 
-  /** Its disk holds nothing of it any more. */
+  /** Records that the node's data directory was erased. */
   void wiped(int slot) {
     lostWriters += written[slot].state() == Founding.State.WRITTEN ? 1 : 0;
     directory[slot] = null;
     written[slot] = Founding.FRESH;
   }
 
-  /** A directory's founding is that now, durably. */
+  /** Checks and records a bootstrap state that has become durable. */
   void wrote(int slot, Founding next) {
     Founding before = written[slot];
     Marks marks = simulation.marks();
     if (before.isComplete() && !before.equals(next)) {
-      throw fail(slot, "writes " + next + " over " + before);
+      throw fail(slot, "overwrote the completed bootstrap state " + before + " with " + next);
     }
     marks.hitIf(
         before.state() == Founding.State.WRITTEN && !Objects.equals(before.id(), next.id()),
@@ -125,7 +125,7 @@ public final class BootstrapChecks {
   private void completed(int slot, Founding founding) {
     Incarnation own = directory[slot];
     if (own == null || !(names(founding, own) || isAdded(new Peer(Names.id(slot), own)))) {
-      throw fail(slot, "is complete under a record that does not name it: " + founding);
+      throw fail(slot, "completed bootstrap with a record that does not name it: " + founding);
     }
     FoundingId id = founding.id();
     requireWrittenByAll(slot, founding);
@@ -133,29 +133,33 @@ public final class BootstrapChecks {
       if (written[other].isComplete() && !Objects.equals(written[other].id(), id)) {
         throw fail(
             slot,
-            "completes founding "
+            "completed bootstrap "
                 + id
-                + " while "
+                + ", but "
                 + Names.id(other)
-                + " is complete under "
+                + " has completed "
                 + written[other].id());
       }
     }
     simulation.marks().hit(LogCoverage.FOUNDING_COMPLETE);
   }
 
-  /** An operator wants these to be added. */
+  /** Records that an operator asked to add these nodes. */
   void invited(Collection<NodeId> ids) {
     invited.addAll(ids);
   }
 
-  /** It may hear of the entry that names it before that is sent or written (identity 16). */
+  /**
+   * Also accepts a requested addition, because a joining node may learn of its membership entry
+   * before that entry is sent or written (identity 16).
+   */
   private boolean isAdded(Peer joiner) {
     return members.everNamed(joiner) || invited.contains(joiner.id());
   }
 
   /**
-   * The barrier before the first vote: a node that has not written it may still take another one.
+   * Checks the barrier before the first vote. A node that has not written the record could still
+   * accept a different one.
    */
   private void requireWrittenByAll(int slot, Founding founding) {
     Membership record = founding.record();
@@ -164,7 +168,11 @@ public final class BootstrapChecks {
       if (!wrote.contains(member.incarnation())) {
         throw fail(
             slot,
-            "completes founding " + founding.id() + ", which " + member + " has never written");
+            "completed bootstrap "
+                + founding.id()
+                + ", whose record "
+                + member
+                + " has never written");
       }
     }
   }
@@ -180,9 +188,9 @@ public final class BootstrapChecks {
   }
 
   /**
-   * Whether nobody is complete and this directory may be lost. If it has written a record, the
-   * others may complete that without it, and whoever comes in its place stays out (identity 7): so
-   * only as many as the group can do without.
+   * Whether a fault may erase this replica during bootstrap. If it has written a record, the others
+   * can complete that record without it and its replacement is not a member (identity 7). Only a
+   * minority of such replicas may therefore be lost.
    */
   public boolean mayLose(int slot) {
     boolean hasWritten = written[slot].state() == Founding.State.WRITTEN;
@@ -190,19 +198,19 @@ public final class BootstrapChecks {
   }
 
   /**
-   * Whether that machine's directory of now is no member: the group was founded without it, has not
-   * added it yet, or has removed it.
+   * Whether the replica in the slot is outside the group: left out of the bootstrap, not yet added,
+   * or removed.
    */
   public boolean staysOut(int slot) {
     return hasBegun() ? !isNamed(slot) : slot >= founders;
   }
 
-  /** Whether any directory is complete: from then on it may acknowledge. */
+  /** Whether any replica has completed bootstrap and may therefore acknowledge entries. */
   boolean hasBegun() {
     return record() != null;
   }
 
-  /** The record under which a directory is complete; {@code null} while none is. */
+  /** Returns the completed bootstrap record, or {@code null} if no replica has completed one. */
   @Nullable Membership record() {
     for (Founding one : written) {
       if (one.isComplete()) {
@@ -212,12 +220,12 @@ public final class BootstrapChecks {
     return null;
   }
 
-  /** Whether that machine's directory is complete. */
+  /** Whether the replica in the slot has completed bootstrap. */
   public boolean isComplete(int slot) {
     return written[slot].isComplete();
   }
 
-  /** Whether every voter's directory is complete, as far as it is still there. */
+  /** Whether every voter that still exists has completed bootstrap. */
   public boolean isComplete() {
     Membership now = members.committed();
     return hasBegun()
@@ -226,14 +234,14 @@ public final class BootstrapChecks {
             .allMatch(voter -> !isThere(voter) || isComplete(Names.slot(voter.id())));
   }
 
-  /** Whether that node's directory of now is one that the committed membership names. */
+  /** Whether the committed membership contains the slot's current replica. */
   boolean isNamed(int slot) {
     Membership now = members.committed();
     Peer own = directory(slot);
     return now != null && own != null && ReferenceQuorum.names(now, own);
   }
 
-  /** Whether the nodes in these slots are a quorum, by the membership that is committed. */
+  /** Whether the selected slots form a quorum of the committed membership. */
   public boolean isQuorum(IntPredicate slots) {
     Membership now = members.committed();
     return now == null
@@ -241,7 +249,10 @@ public final class BootstrapChecks {
         : ReferenceQuorum.agree(now, voter -> isThere(voter) && slots.test(Names.slot(voter.id())));
   }
 
-  /** The index of the committed entry that has removed that machine's directory; 0 if none has. */
+  /**
+   * Returns the index of the committed entry that removed the slot's replica, or 0 if there is
+   * none.
+   */
   public long removedAt(int slot) {
     Peer own = directory(slot);
     return own == null ? 0 : members.removedAt(own);

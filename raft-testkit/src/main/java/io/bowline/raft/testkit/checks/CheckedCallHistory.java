@@ -16,9 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The calls of all clients with their answers, each checked against the ghost as it comes. */
+/**
+ * Records all client calls of a run and checks each outcome against the {@link ReferenceLog} as it
+ * arrives. Every call must complete exactly once, with an {@link Outcome}, within its timeout.
+ */
 public final class CheckedCallHistory<C, R> {
-  /** How a call stands. */
+  /** The state of a call as its client sees it. */
   public enum State {
     PENDING,
     COMMITTED,
@@ -27,7 +30,7 @@ public final class CheckedCallHistory<C, R> {
     ABANDONED
   }
 
-  /** Of a frame and of a session. */
+  /** Combined size of the entry frame header and the session header. */
   private static final long HEADER_BYTES = 92;
 
   private final Simulation simulation;
@@ -64,7 +67,7 @@ public final class CheckedCallHistory<C, R> {
     this.watches = new WatchChecks(simulation, underWay, still);
   }
 
-  /** Holds what is asked in calm to its bounds. */
+  /** Sets the listener that checks calls made during a fault-free phase. */
   public void observe(FaultFreeCallListener checks) {
     calm = checks;
   }
@@ -73,7 +76,7 @@ public final class CheckedCallHistory<C, R> {
     return calls;
   }
 
-  /** A call as its client knows it. */
+  /** Converts a recorded call to the client's view of it. */
   @SuppressWarnings("unchecked") // only replies of this service are kept
   ClientCall<C, R> told(RecordedCall<C> call) {
     ClientCall.Ending ending =
@@ -87,12 +90,12 @@ public final class CheckedCallHistory<C, R> {
         call.request, call.slot, call.invoked, call.returned, ending, call.index, reply);
   }
 
-  /** Which machine asked that; serials count the calls. */
+  /** Returns the slot of the machine that made the call. Serials number the calls from 1. */
   public int askerOf(long serial) {
     return calls.get((int) serial - 1).slot;
   }
 
-  /** Nobody asks for anything more. */
+  /** Stops clients from making new calls. */
   public void end() {
     ended = true;
   }
@@ -101,7 +104,7 @@ public final class CheckedCallHistory<C, R> {
     return ended || calls.size() >= mostCalls;
   }
 
-  /** What became of calls whose fate nobody was told. */
+  /** Records coverage points for commands that committed without their client learning of it. */
   public void countMarks(Marks marks) {
     for (RecordedCall<C> call : calls) {
       if (!call.isQuery() && ghost.indexOf(call.serial) != 0) {
@@ -111,7 +114,7 @@ public final class CheckedCallHistory<C, R> {
     }
   }
 
-  /** Counts what is asked from now on and answered. */
+  /** Resets {@link #counted()}, so that it counts only successful calls that start from now on. */
   public void countFromNow() {
     countedFrom = calls.size();
     counted = 0;
@@ -121,22 +124,19 @@ public final class CheckedCallHistory<C, R> {
     return counted;
   }
 
-  /** Nobody asks for more than that many things. */
+  /** Limits the total number of calls in the run. */
   public void limit(long operations) {
     mostCalls = operations;
   }
 
-  /** What clients ask for. */
   public ClientRequestGenerator<C> questions() {
     return questions;
   }
 
-  /** In which modes they read. */
   public ReadModeGenerator modes() {
     return modes;
   }
 
-  /** Those who wait until an index is applied. */
   public WatchChecks watches() {
     return watches;
   }
@@ -146,28 +146,30 @@ public final class CheckedCallHistory<C, R> {
     return underWay.count();
   }
 
-  /** Those that have no outcome yet. */
   public InFlightCallCounter underWay() {
     return underWay;
   }
 
-  /** Of all frames that the calls can have made. */
+  /** Returns an upper bound on the bytes of the log entries that the calls have produced. */
   public long bytes() {
     return bytes;
   }
 
-  /** How many calls ended so. */
+  /** Returns the number of calls in the given state. */
   public long count(State state) {
     return calls.stream().filter(call -> call.state == state).count();
   }
 
-  /** A client asks for the next thing; a command if there is no query to ask. */
+  /** Generates and records a call. Falls back to a command if the service has no queries. */
   public RecordedCall<C> invoked(int slot, boolean query, Prng random) {
     long serial = calls.size() + 1L;
     return invoked(slot, questions.next(query, random, serial), serial);
   }
 
-  /** The same for a query in that mode. */
+  /**
+   * Generates and records a query in the given read mode, or the closest mode that the service
+   * allows.
+   */
   public RecordedCall<C> invoked(int slot, ReadMode mode, Prng random) {
     long serial = calls.size() + 1L;
     Request<C> request = questions.next(true, random, serial);
@@ -175,7 +177,9 @@ public final class CheckedCallHistory<C, R> {
         slot, request, serial, request.query() ? modes.allowed(mode) : ReadMode.linearizable());
   }
 
-  /** The same, and a query in any mode: {@link RecordedCall#mode()} says in which. */
+  /**
+   * Generates and records a call. A query gets a random read mode; see {@link RecordedCall#mode()}.
+   */
   public RecordedCall<C> invokedInAnyMode(int slot, boolean query, Prng random) {
     long serial = calls.size() + 1L;
     Request<C> request = questions.next(query, random, serial);
@@ -190,7 +194,7 @@ public final class CheckedCallHistory<C, R> {
     return invoked(slot, request, serial, ReadMode.linearizable());
   }
 
-  /** The same with the mode of a query. */
+  /** Records the start of a call. The read mode applies only to queries. */
   public RecordedCall<C> invoked(int slot, Request<C> request, long serial, ReadMode mode) {
     RecordedCall<C> call =
         new RecordedCall<>(
@@ -213,7 +217,7 @@ public final class CheckedCallHistory<C, R> {
     return call;
   }
 
-  /** What was asked is on its way, encoded. */
+  /** Records that the call's request has been encoded and sent. */
   public void sent(RecordedCall<C> call) {
     long length = HEADER_BYTES + service.commands().lastLength();
     bytes += length;
@@ -224,19 +228,22 @@ public final class CheckedCallHistory<C, R> {
     }
   }
 
-  /** Another call that is held to the bounds of calm; {@code null} if it is not calm. */
+  /**
+   * Applies the fault-free phase's limits to a call outside this history. Returns {@code null}
+   * outside such a phase.
+   */
   public FaultFreeCallListener.@Nullable Asked inCalm(FaultFreeCallListener.Kind kind, int slot) {
     return calm == null ? null : calm.asked(kind, slot);
   }
 
-  /** A command that was answered was asked again, and must have the same effect and answer. */
+  /** Checks that a retry of an acknowledged command returned the same index and reply. */
   public void returnedAgain(RecordedCall<C> call, @Nullable Outcome<R> outcome) {
     if (outcome instanceof Outcome.Committed<R> done) {
       ghost.acknowledged(call.serial, done.index(), call.value(), done.reply());
     }
   }
 
-  /** The client crashed: nobody waits for its calls any more. */
+  /** Marks the pending calls and watches of a crashed client as abandoned. */
   public void abandoned(int slot) {
     watches.abandoned(slot);
     for (RecordedCall<C> call : calls) {
@@ -246,12 +253,12 @@ public final class CheckedCallHistory<C, R> {
     }
   }
 
-  /** For how long the callers' machines stood still: their calls may take so much longer. */
+  /** Returns the pauses of the callers' machines, which extend the deadlines of their calls. */
   public PauseTracker still() {
     return still;
   }
 
-  /** A call that never ends is late, too: its return would be too late to see that. */
+  /** Checks the deadlines of pending calls. Runs periodically to detect calls that never return. */
   public void census() {
     watches.census();
     while (firstPending < calls.size() && calls.get(firstPending).state != State.PENDING) {
@@ -264,13 +271,14 @@ public final class CheckedCallHistory<C, R> {
     }
   }
 
-  /** The node on that machine is closed, and all who had asked it were told. */
+  /** Checks that a closed node has completed all of its calls and watches. */
   public void requireAllTold(int slot) {
     watches.requireAllTold(slot);
     census();
     for (RecordedCall<C> call : calls.subList(firstPending, calls.size())) {
       if (call.state == State.PENDING && call.slot == slot) {
-        throw simulation.failure("CLOSED_TELLS_ALL", call + " has no outcome, its node is closed");
+        throw simulation.failure(
+            "CLOSED_TELLS_ALL", call + " is still pending after its node closed");
       }
     }
   }
@@ -279,11 +287,12 @@ public final class CheckedCallHistory<C, R> {
     long took = still.ran(call.slot, call.invoked, call.frozenBefore);
     if (call.within != Long.MAX_VALUE && PauseTracker.isLate(took, call.within)) {
       throw simulation.failure(
-          "ENDS_IN_TIME", call + " took " + took / 1e9 + " s of " + call.within / 1e9 + " s");
+          "ENDS_IN_TIME",
+          call + " took " + took / 1e9 + " s, but its timeout is " + call.within / 1e9 + " s");
     }
   }
 
-  /** Its command could not be encoded, so nothing was asked. */
+  /** Records that the request was never sent because encoding it failed. */
   public void neverAsked(RecordedCall<C> call) {
     end(call, State.REFUSED);
     if (!call.isQuery()) {
@@ -297,7 +306,8 @@ public final class CheckedCallHistory<C, R> {
       throw simulation.failure("THREE_OUTCOMES", call + " ended with " + exception);
     }
     if (call.state != State.PENDING) {
-      throw simulation.failure("THREE_OUTCOMES", call + " ends again with " + outcome);
+      throw simulation.failure(
+          "THREE_OUTCOMES", call + " completed a second time, with " + outcome);
     }
     requireInTime(call);
     if (call.inCalm != null) {

@@ -16,13 +16,13 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls and answers of a run's clients, as a history for the black-box check: a fault in what
- * nodes say of their indexes is invisible to a check that goes by index.
+ * Checks that a run's client calls are linearizable, using only requests, replies and their timing.
+ * This finds bugs that the index-based checks miss when nodes report wrong indexes.
  */
 public final class ClientHistory {
   private ClientHistory() {}
 
-  /** Fails the run if no order explains it, and keeps the history then. */
+  /** Fails the run and saves the history to a file if the history is not linearizable. */
   public static <S, C, R> void check(
       ServiceRunContext<C, R> service, Model<S, Request<C>, R> model) {
     check(service.simulation(), new LinearizabilityChecker<>(model), operations(service));
@@ -55,8 +55,8 @@ public final class ClientHistory {
   }
 
   /**
-   * Refusals had no effect and stale reads promise no order, so they are left out; a call without
-   * an answer may have had an effect.
+   * Converts the calls to operations. Omits rejected calls, which had no effect, and stale reads,
+   * which guarantee no order. Keeps unanswered calls because they may have taken effect.
    */
   static <C, R> List<Operation<Request<C>, R>> operations(ServiceRunContext<C, R> service) {
     List<Operation<Request<C>, R>> operations = new ArrayList<>();

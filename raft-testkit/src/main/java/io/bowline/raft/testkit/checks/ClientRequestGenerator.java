@@ -5,7 +5,7 @@ import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.simulation.Prng;
 import org.jspecify.annotations.Nullable;
 
-/** Draws what clients ask an application for. */
+/** Generates random commands and queries for simulated clients. */
 public final class ClientRequestGenerator<C> {
   private final Served<C, ?> application;
   private boolean onlyCommands;
@@ -15,17 +15,17 @@ public final class ClientRequestGenerator<C> {
     this.application = application;
   }
 
-  /** A command instead of each query, from now on. */
+  /** Replaces all further queries with commands. */
   public void onlyCommands() {
     onlyCommands = true;
   }
 
-  /** A query instead of each command, as long as there are any, or not any more. */
+  /** Sets whether queries replace commands. Has no effect if the service has no queries. */
   public void onlyQueries(boolean only) {
     onlyQueries = only;
   }
 
-  /** The next one; a command if there is no query to ask. */
+  /** Returns the next request. Falls back to a command if the service has no queries. */
   Request<C> next(boolean query, Prng random, long serial) {
     boolean asksQuery = (query || onlyQueries) && !onlyCommands;
     @Nullable C asked = asksQuery ? application.query(random) : null;

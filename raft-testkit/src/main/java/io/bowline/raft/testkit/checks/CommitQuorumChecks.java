@@ -11,7 +11,10 @@ import io.bowline.raft.testkit.simulation.Names;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Holds each first report of a commit against the disks of the voters (§5.4.2, §6). */
+/**
+ * Checks that an entry is durable on a quorum of voters when it is first reported as committed
+ * (Raft paper, sections 5.4.2 and 6).
+ */
 final class CommitQuorumChecks {
   private final ProtocolChecks protocol;
   private final int nodes;
@@ -26,11 +29,12 @@ final class CommitQuorumChecks {
   }
 
   /**
-   * That entry is on a majority of the voters that the last membership up to it leads to, and each
-   * joint one that is committed with it on a majority of both its sides. Later memberships say
-   * nothing: their leader may have appended them between counting and telling.
+   * Requires the entry on a majority of the incoming voters of the membership in effect at its
+   * index. Each joint configuration committed along with it needs both of its majorities. Later
+   * memberships are ignored because the leader may have appended them between counting replicas and
+   * reporting the commit.
    *
-   * @return a log that holds it
+   * @return a durable log that contains the entry
    */
   LogTermModel requireQuorum(int slot, long term, long index) {
     for (int other = 0; other < nodes; other++) {
@@ -43,13 +47,13 @@ final class CommitQuorumChecks {
     throw protocol.fail(
         "COMMITTED_ON_QUORUM",
         slot,
-        "commits "
+        "committed index "
             + index
             + " in term "
             + term
-            + ", the disks hold "
+            + " without a quorum: the durable logs are "
             + all
-            + " under "
+            + ", the membership is "
             + protocol.node(slot).effective());
   }
 
@@ -66,7 +70,7 @@ final class CommitQuorumChecks {
     return inForce != null && budget.isOnQuorum(ReferenceQuorum.incoming(inForce), sample, index);
   }
 
-  /** The log is committed to its end by that node, and was before to that index. */
+  /** Records coverage points after the node advanced the commit index from {@code before}. */
   void marks(int slot, long term, long before) {
     Marks marks = protocol.marks();
     LogTermModel committed = protocol.committed();

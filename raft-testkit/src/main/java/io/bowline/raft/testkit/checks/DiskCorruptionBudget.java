@@ -12,19 +12,19 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Which disks were spoilt, and whether another one may be (docs/development.md): while a quorum
- * stands without it, and what it held is still where each quorum meets it. That must be so under
- * each membership that is in force, or may come into force.
+ * Tracks corrupted disks and limits corruption to what Raft can tolerate. A disk may be corrupted
+ * only if a quorum remains without it and every quorum still includes a copy of the committed
+ * entries. This must hold for the current membership and every membership that may follow.
  */
 public final class DiskCorruptionBudget {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final boolean[] bad;
 
-  /** Whose snapshots were all damaged at some time. */
+  /** Per node, whether all of its snapshots have been corrupted at some point. */
   private final boolean[] stateless;
 
-  /** What operators have asked for and may still get. */
+  /** Memberships that pending operator requests may still produce. */
   private Supplier<List<Membership>> planned = List::of;
 
   DiskCorruptionBudget(Simulation simulation, ProtocolChecks protocol, int nodes) {
@@ -34,7 +34,7 @@ public final class DiskCorruptionBudget {
     this.stateless = new boolean[nodes];
   }
 
-  /** Says from now on which memberships may come, beside those that are written. */
+  /** Sets the source of memberships that are requested but not yet in any log. */
   public void plannedBy(Supplier<List<Membership>> operators) {
     planned = operators;
   }
@@ -43,13 +43,13 @@ public final class DiskCorruptionBudget {
     bad[slot] = true;
   }
 
-  /** The machine has a new disk, on which nobody has ever counted. */
+  /** Records that the machine has a new, intact disk that no quorum has relied on. */
   public void renewed(int slot) {
     bad[slot] = false;
   }
 
   /**
-   * No snapshot of that node is whole: until a leader has brought one, it cannot be elected
+   * Records that the node has no intact snapshot. It cannot be elected until a leader sends it one
    * (durability P6).
    */
   public void lostState(int slot) {
@@ -66,12 +66,12 @@ public final class DiskCorruptionBudget {
     return bad[slot];
   }
 
-  /** Whether nobody may count on that member any more. */
+  /** Whether the member's data has been corrupted or erased. */
   public boolean isLost(Member member) {
     return bad[Names.slot(member.id())] || !protocol.foundings().isThere(member);
   }
 
-  /** The committed membership, and all that may follow it without anybody asking. */
+  /** Returns the committed membership and all that may follow without a new operator request. */
   public List<Membership> possible() {
     List<Membership> all = protocol.members().since(simulation.now() + 1);
     all.addAll(planned.get());
@@ -79,8 +79,8 @@ public final class DiskCorruptionBudget {
   }
 
   /**
-   * Whether a quorum stands without this disk too, and it is whole; and everybody is complete, so
-   * that a stranger is known.
+   * Whether the group can tolerate corruption of this still intact disk. All voters must have
+   * completed bootstrap, so that they can recognize a replaced replica.
    */
   public boolean maySpoil(int slot) {
     if (bad[slot]
@@ -99,8 +99,8 @@ public final class DiskCorruptionBudget {
   }
 
   /**
-   * Whether each quorum meets another disk that has all that this one ever promised: also a quorum
-   * of an earlier membership, by which those go that have not heard of a later one.
+   * Whether every quorum includes another disk with all entries that this node may have
+   * acknowledged. Earlier memberships count too, because a lagging node may still use them.
    */
   public boolean othersHoldAllOf(int slot) {
     LogTermModel own = protocol.node(slot).durable().log();
@@ -137,8 +137,8 @@ public final class DiskCorruptionBudget {
   }
 
   /**
-   * Whether that entry is on the disks of a majority of these voters. Those that are lost may have
-   * held it, but one whole disk does.
+   * Whether the entry is durable on a majority of the voters. Lost replicas are assumed to have had
+   * it, provided that one intact disk does.
    */
   boolean isOnQuorum(List<Member> voters, LogTermModel log, long index) {
     int holders =

@@ -11,8 +11,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The leader of each term, its log, and the votes that it was elected by: a leader holds all that
- * was committed in earlier terms (§5.4.3), and was elected by grants that count.
+ * Records the leader of each term and checks Leader Completeness: a leader's log contains every
+ * entry committed in earlier terms (Raft paper, section 5.4.3). {@link VoteTally} checks that a
+ * quorum elected it.
  */
 final class ElectionChecks {
   /**
@@ -29,7 +30,7 @@ final class ElectionChecks {
   private final TreeMap<Long, Lead> leads = new TreeMap<>();
   private final Map<Integer, EntryId> asked = new TreeMap<>();
 
-  /** The highest index that the leader of each term has reported. */
+  /** The highest commit index reported by the leader of each term. */
   private final TreeMap<Long, Long> commitByTerm = new TreeMap<>();
 
   private final long[] startedAt;
@@ -71,23 +72,23 @@ final class ElectionChecks {
     return lead != null && lead.slot() == slot;
   }
 
-  /** Who has led that term; negative if nobody is known to. */
+  /** Returns the slot of the term's leader, or -1 if none is known. */
   int leaderOf(long term) {
     Lead lead = leads.get(term);
     return lead == null ? -1 : lead.slot();
   }
 
-  /** The leaders of later terms so far. */
+  /** Returns the known leaders of all later terms. */
   SortedMap<Long, Lead> after(long term) {
     return leads.tailMap(term, false);
   }
 
-  /** The leader of that term has reported that index as committed. */
+  /** Records a commit index reported by the term's leader. */
   void reported(long term, long index) {
     commitByTerm.put(term, index);
   }
 
-  /** The highest index that leaders of these terms, up to that one, have reported. */
+  /** Returns the highest commit index reported in this term or an earlier one. */
   long committedUpTo(long term) {
     long highest = 0;
     for (long index : commitByTerm.headMap(term, true).values()) {
@@ -102,9 +103,9 @@ final class ElectionChecks {
   }
 
   /**
-   * It was elected: by votes that count, and whatever was committed before must be in its log.
+   * Records a leader and checks that it has a quorum of votes and all committed entries.
    *
-   * @return whether that is news
+   * @return false if the term's leader was already known
    */
   boolean elected(int slot, long term) {
     if (leads.containsKey(term)) {
@@ -122,7 +123,14 @@ final class ElectionChecks {
     boolean differs = log.last() >= commit && log.termAt(commit) != committed.termAt(commit);
     if (lacks || differs) {
       throw protocol.fail(
-          "LEADER_COMPLETENESS", slot, "leads " + term + " with " + log + " of " + committed);
+          "LEADER_COMPLETENESS",
+          slot,
+          "became leader of term "
+              + term
+              + " with log "
+              + log
+              + ", which lacks entries of the committed log "
+              + committed);
     }
     return true;
   }
@@ -153,7 +161,10 @@ final class ElectionChecks {
     marks.newestTerm = Math.max(marks.newestTerm, term);
   }
 
-  /** The term that the leader of that term has at an index; 0 if that cannot be told. */
+  /**
+   * Returns the term of the entry at {@code index} in the log of the leader of {@code term}, or 0
+   * if unknown.
+   */
   long leadersTermAt(long term, long index) {
     Lead lead = leads.get(term);
     if (lead == null || (index > lead.atElection().last() && index <= lead.asked())) {
@@ -162,7 +173,7 @@ final class ElectionChecks {
     return index <= lead.atElection().last() ? lead.atElection().termAt(index) : term;
   }
 
-  /** The newest term that it led; 0 if it never did. */
+  /** Returns the latest term in which the node was leader, or 0 if it never was. */
   long newestTermOf(int slot) {
     for (Map.Entry<Long, Lead> lead : leads.descendingMap().entrySet()) {
       if (lead.getValue().slot() == slot) {

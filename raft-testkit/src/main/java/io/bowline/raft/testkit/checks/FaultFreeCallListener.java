@@ -3,14 +3,14 @@ package io.bowline.raft.testkit.checks;
 import io.bowline.raft.model.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/** Is told of each call that is asked while nothing is wrong, and of how each one ends. */
+/** Observes the start and outcome of each client call made during a fault-free phase. */
 public interface FaultFreeCallListener {
   /** The kinds of calls. */
   enum Kind {
     WRITE,
     LARGE_WRITE,
     READ,
-    /** In a mode that needs no leader. */
+    /** A read in a mode that needs no leader. */
     READ_NEARBY,
     OPENING,
     WRITE_IN_SESSION,
@@ -24,23 +24,23 @@ public interface FaultFreeCallListener {
     CALLBACK
   }
 
-  /** One of these calls. */
+  /** A call that started during a fault-free phase. */
   interface Asked {
     void is(Kind kind, Caller caller);
 
-    /** It is on its way, behind all that is. */
+    /** Records that the request was sent, after all requests already in flight. */
     void sent();
 
-    /** It has ended so. */
+    /** Records the call's outcome. */
     void ended(Outcome<?> outcome);
 
-    /** Nobody waits for it any more. */
+    /** Stops tracking the call because its caller no longer waits for it. */
     void dropped();
   }
 
-  /** Somebody asks; {@code null} unless it is calm. */
+  /** Starts tracking a call. Returns {@code null} outside a fault-free phase. */
   @Nullable Asked asked(Kind kind, int slot);
 
-  /** What that machine had asked then has ended, in calm or not. */
+  /** Reports the outcome of a call, whether or not it started in a fault-free phase. */
   void ended(int slot, boolean query, long askedAt, Outcome<?> outcome);
 }

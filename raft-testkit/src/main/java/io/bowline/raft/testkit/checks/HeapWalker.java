@@ -19,23 +19,23 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures from outside how much the objects of the library hold: a walk from some roots over the
- * fields of all that can be reached, which sums the sizes of lists, maps, queues, arrays and
- * buffers by the class and the field that own them. A field that is added tomorrow is in it without
- * a word.
+ * Measures the memory retained by library objects. It walks the object graph by reflection and sums
+ * the sizes of collections, arrays and buffers per owning field, so new fields are covered
+ * automatically.
  */
 public final class HeapWalker {
   private static final String LIBRARY = "io.bowline.raft.";
   private static final String TESTKIT = "io.bowline.raft.testkit.";
   private static final String NOUNS = "io.bowline.raft.model.";
 
-  /** A field that may hold something, and its name with that of its class. */
+  /** A field and its name in the form {@code Class.field}. */
   private record Holder(Field field, String name) {}
 
   /**
-   * The fields that count in the objects of a class.
+   * The fields to visit in instances of one class.
    *
-   * @param isValue a noun, a record or a lambda: what it holds belongs to the field that holds it
+   * @param isValue true for a model type, record or lambda, whose contents are attributed to the
+   *     field that refers to it
    */
   private record Shape(String name, boolean isValue, List<Holder> holders, List<Holder> numbers) {}
 
@@ -59,7 +59,7 @@ public final class HeapWalker {
 
   private HeapWalker() {}
 
-  /** Of all that can be reached from there. */
+  /** Measures all objects reachable from the root. */
   public static HeapWalker of(Object root) {
     HeapWalker found = new HeapWalker();
     found.meet(root, "root", false);
@@ -70,8 +70,8 @@ public final class HeapWalker {
   }
 
   /**
-   * How many elements collections and arrays have, by {@code Class.field}; and by {@code Class}
-   * alone how many objects there are, for some lists consist of links.
+   * Returns element counts by {@code Class.field}. Also returns instance counts by {@code Class},
+   * to cover linked structures.
    */
   SortedMap<String, Long> elements() {
     return elements;
@@ -82,12 +82,14 @@ public final class HeapWalker {
     return bytes;
   }
 
-  /** What atomic numbers say, by {@code Class.field}: most of them count what waits. */
+  /**
+   * Returns the values of atomic counters by {@code Class.field}. Most of them count pending work.
+   */
   SortedMap<String, Long> counters() {
     return counters;
   }
 
-  /** The largest of each other number, by {@code Class.field}. */
+  /** Returns the maximum of each int or long field, by {@code Class.field}. */
   public SortedMap<String, Long> numbers() {
     return numbers;
   }
@@ -142,7 +144,8 @@ public final class HeapWalker {
         numbers.merge(holder.name(), holder.field().getLong(object), Math::max);
       }
     } catch (IllegalAccessException e) {
-      throw new AssertionError("accessible since it was found: " + shape.name(), e);
+      throw new AssertionError(
+          "cannot read a field that was made accessible in " + shape.name(), e);
     }
     if (!shape.isValue()) {
       elements.merge(shape.name(), 1L, Long::sum);
@@ -176,7 +179,7 @@ public final class HeapWalker {
     }
   }
 
-  /** A value never changes, and its lists do not grow. */
+  /** Ignores collections inside value objects, because they are immutable and cannot grow. */
   private void holds(String owner, boolean inValue, int size) {
     if (!inValue) {
       elements.merge(owner, (long) size, Long::sum);

@@ -5,17 +5,16 @@ import io.bowline.raft.testkit.simulation.Spent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The most that one node may cost while nobody asks for anything, in messages, turns and calls to
- * the disk: a heartbeat and its answer keep a group together, and a peer that takes no entries is
- * asked again.
+ * Checks that an idle node uses no more messages, loop iterations and disk operations than
+ * heartbeats, reconnects and retransmissions to broken peers require.
  *
- * @param nanos for how long it was looked at
- * @param peers how many other nodes there are
- * @param broken so many of them may hear their leader and take nothing
- * @param largest bytes of one message with entries
- * @param groups that it serves
- * @param heartbeatNanos its own, at which it would lead
- * @param electionTimeoutNanos its own, at which it would follow
+ * @param nanos length of the observation
+ * @param peers number of other nodes
+ * @param broken number of peers that may receive from the leader but accept no entries
+ * @param largest maximum bytes of a message with entries
+ * @param groups number of groups on the node
+ * @param heartbeatNanos the node's heartbeat interval
+ * @param electionTimeoutNanos the node's election timeout
  */
 public record IdleCostLimits(
     long nanos,
@@ -25,39 +24,39 @@ public record IdleCostLimits(
     int groups,
     long heartbeatNanos,
     long electionTimeoutNanos) {
-  /** A heartbeat has 57 bytes and its answer 41, and the names of groups are of any length. */
+  /** Covers a heartbeat (57 bytes) or its reply (41 bytes), plus the group name. */
   private static final int SMALL = 128;
 
-  /** A window that does not move for so many heartbeats is lost, and its first batch goes again. */
+  /** Heartbeats without progress before the leader resends the first batch of a window. */
   private static final int PATIENCE = 3;
 
-  /** One that is replaced as a whole: of it, and of its directory. */
+  /** Replacing a file atomically takes one fsync for the file and one for its directory. */
   private static final int FORCES_OF_A_FILE = 2;
 
   private static final int WORDS = 20;
 
-  /** The next one has twice the time, up to so many heartbeats. */
+  /** The retransmission backoff doubles up to this many heartbeat intervals. */
   private static final int LONGEST_PATIENCE = 24;
 
-  /** Of a node with those settings in a group that is whole. */
+  /** Returns the limits for a node in a healthy group. */
   public static IdleCostLimits of(
       long nanos, int peers, int groups, ConfiguredNodeLimits settings) {
     return new IdleCostLimits(
         nanos, peers, 0, 0, groups, settings.heartbeatNanos(), settings.electionTimeoutNanos());
   }
 
-  /** The same with so many peers that stay broken: they are connected and probed, too. */
+  /** Returns a copy that also allows for connecting to and probing broken peers. */
   public IdleCostLimits with(int peersBroken, long largestMessage) {
     return new IdleCostLimits(
         nanos, peers, peersBroken, largestMessage, groups, heartbeatNanos, electionTimeoutNanos);
   }
 
-  /** In that time, begun and ended in the middle of one. */
+  /** Heartbeat rounds during the observation, including a partial interval at each end. */
   private long heartbeats() {
     return groups * (nanos / heartbeatNanos + 2);
   }
 
-  /** Batches that go again to a peer that takes none. */
+  /** Batches that the leader may resend to peers that accept no entries. */
   private long repeats() {
     long batches = 2;
     long patience = PATIENCE * heartbeatNanos;
@@ -69,47 +68,53 @@ public record IdleCostLimits(
   }
 
   /**
-   * A follower sleeps for an election timeout, less the time since it has heard its leader. Once in
-   * ten seconds it looks at its snapshots, if it had one under way.
+   * Wake-ups for the election timer, and for the snapshot check that runs every ten seconds after a
+   * snapshot was in progress.
    */
   private long looks() {
     return groups * (2 * nanos / electionTimeoutNanos + 4);
   }
 
-  /** Each connection may be made anew once: two by each side, four words and its making. */
+  /**
+   * Allows each connection to be re-established once. Each side opens two, and each costs a connect
+   * event and four handshake messages.
+   */
   private long words() {
     return (long) WORDS * (peers + broken) * groups;
   }
 
-  /** What it has spent and had no reason for; {@code null} if there is nothing. */
+  /** Describes the first exceeded limit, or returns {@code null} if none is exceeded. */
   public @Nullable String excess(Spent spent) {
     return excess(spent, false);
   }
 
-  /** The same of one that may be known to lead, though it reaches nobody. */
+  /**
+   * Like {@link #excess(Spent)}. Set {@code leads} for a known leader, which may have sent nothing
+   * because no peer is reachable.
+   */
   public @Nullable String excess(Spent spent, boolean leads) {
     boolean mayLead = leads || spent.asked() > 0 || peers == 0;
     long wakeUps = looks() + (mayLead ? heartbeats() : 0) + greetings(spent);
-    String found = above("messages of its own", spent.asked(), (peers + broken) * heartbeats());
-    long late = (long) peers * groups; // it was asked just before it was looked at
+    String found = above("requests", spent.asked(), (peers + broken) * heartbeats());
+    long late = (long) peers * groups; // requests received just before the observation
     found = found != null ? found : above("answers", spent.answered(), spent.received() + late);
     found = found != null ? found : above("bytes", spent.bytes(), mostBytes(spent));
-    found = found != null ? found : above("words of handshakes", spent.words(), words());
+    found = found != null ? found : above("handshake messages", spent.words(), words());
     found = found != null ? found : above("wake-ups", spent.wakeUps(), wakeUps);
-    // a stage that hears something has a turn, and may hand on to one other stage
+    // Each event runs one stage, which may pass work to one other stage.
     long heard = spent.received() + spent.words();
     long causes = 2 * (heard + spent.wakeUps() + spent.readBacks()) + groups * 4L;
-    found = found != null ? found : above("turns", spent.turns(), causes);
-    found = found != null ? found : above("forces", spent.forces(), starts(spent));
+    found = found != null ? found : above("loop iterations", spent.turns(), causes);
+    found = found != null ? found : above("fsyncs", spent.forces(), starts(spent));
     return found != null ? found : above("read-backs", spent.readBacks(), repeats());
   }
 
-  /** For each of its two connections to a peer that is made anew, it looks after its hello. */
+  /** One handshake timer for each of the two re-established connections per peer. */
   private long greetings(Spent spent) {
     return spent.words() == 0 ? 0 : 2L * (peers + broken) * groups;
   }
 
-  /** Whoever is met over a new connection may have started since: that is remembered durably. */
+  /** A reconnected peer may have restarted, and its new boot ID must be saved durably. */
   private long starts(Spent spent) {
     return spent.words() == 0 ? 0 : (long) FORCES_OF_A_FILE * (peers + broken) * groups;
   }
@@ -119,6 +124,6 @@ public record IdleCostLimits(
   }
 
   private static @Nullable String above(String what, long spent, long allowed) {
-    return spent <= allowed ? null : spent + " " + what + ", and " + allowed + " have a reason";
+    return spent <= allowed ? null : spent + " " + what + ", above the limit of " + allowed;
   }
 }

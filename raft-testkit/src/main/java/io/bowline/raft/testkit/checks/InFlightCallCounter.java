@@ -2,16 +2,22 @@ package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.testkit.simulation.Simulation;
 
-/** Counts the calls that have no outcome yet, and their bytes, as their callers know them. */
+/** Counts the calls that clients are still waiting for, and their bytes. */
 public final class InFlightCallCounter {
-  /** A node holds a call until its callback is over: so much later than its caller, at most. */
+  /**
+   * A node retains a call until its callback returns, at most this long after the caller sees the
+   * outcome.
+   */
   private static final long LATE_NANOS = 10_000_000;
 
   private final Simulation simulation;
   private int count;
   private long bytes;
 
-  /** Those that have ended since then, and those of as long a time before. */
+  /**
+   * Start of the current time window. Completed calls are counted for this window and the previous
+   * one.
+   */
   private long since;
 
   private int lately;
@@ -47,7 +53,6 @@ public final class InFlightCallCounter {
     latelyBytes += length;
   }
 
-  /** How many there are. */
   public int count() {
     return count;
   }
@@ -60,12 +65,12 @@ public final class InFlightCallCounter {
     return simulation.now() - since < 2 * LATE_NANOS;
   }
 
-  /** With those that a node may still hold. */
+  /** Counts in-flight calls plus recently completed calls that a node may still retain. */
   public int heldCount() {
     return count + (isLately() ? lately + before : 0);
   }
 
-  /** Likewise. */
+  /** Returns the bytes of the calls in {@link #heldCount()}. */
   public long heldBytes() {
     return bytes + (isLately() ? latelyBytes + beforeBytes : 0);
   }

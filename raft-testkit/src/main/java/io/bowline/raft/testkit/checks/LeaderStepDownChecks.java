@@ -6,21 +6,23 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Simulation;
 
 /**
- * A leader that no quorum answers leads on for an election timeout at most (thesis §6.2): what it
- * would take from callers meanwhile is not committed. Seen on the wire, once a round.
+ * Checks that a leader steps down after an election timeout without replies from a quorum, because
+ * it could not commit new proposals (Raft thesis, section 6.2). The check runs once per heartbeat
+ * round and allows for clock drift and scheduling delay. Also checks that a quorum confirms each
+ * linearizable read.
  */
 public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
-  /** Its stages' turns may be late. */
+  /** Allowance for scheduling delay in the leader's stages. */
   private static final long LATE_NANOS = 100_000_000L;
 
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final long[] patience;
 
-  /** When each node was answered by each other one last. */
+  /** Time of the last append or heartbeat reply, by receiver and sender. */
   private final long[][] heard;
 
-  /** The same of answers to heartbeats alone. */
+  /** Time of the last heartbeat reply, by receiver and sender. */
   private final long[][] confirmed;
 
   private final long[] term;
@@ -39,7 +41,7 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
     this.leadsSince = new long[nodes];
     this.lookedAt = new long[nodes];
     this.patience = new long[nodes];
-    for (int slot = 0; slot < nodes; slot++) { // its clock may be 5 % slow
+    for (int slot = 0; slot < nodes; slot++) { // The node's clock may run 5% slow.
       long timeout = settings[slot].electionTimeoutNanos();
       patience[slot] = timeout + timeout / 10 + 30 * settings[slot].stageNanos() + LATE_NANOS;
     }
@@ -56,14 +58,17 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
   }
 
   /**
-   * That node has answered a read of that time: a quorum must have answered it since (thesis §6.4).
+   * Checks that a quorum acknowledged a heartbeat after the read was requested (Raft thesis,
+   * section 6.4).
    */
   public void read(int slot, long askedAt) {
     if (!isConfirmed(slot, askedAt)) {
       throw protocol.fail(
           "READ_CONFIRMED",
           slot,
-          "answers a read of " + askedAt / 1e9 + " s, no quorum has answered a heartbeat since");
+          "served a read requested at "
+              + askedAt / 1e9
+              + " s, but no quorum has acknowledged a heartbeat since then");
     }
   }
 
@@ -85,32 +90,32 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
       throw protocol.fail(
           "LOST_QUORUM",
           from,
-          "leads on in term "
+          "is still leader of term "
               + term[from]
-              + ", no quorum has answered since "
+              + ", but no quorum has replied since "
               + lately / 1e9
               + " s");
     }
   }
 
-  /** Whether a quorum has answered heartbeats of that node since then. */
+  /** Whether the node has received heartbeat replies from a quorum since the given time. */
   boolean isConfirmed(int slot, long since) {
     return hasQuorum(slot, confirmed[slot], since);
   }
 
-  /** Nodes run without check-quorum: only reads still need a quorum. */
+  /** Disables the step-down check for runs without check-quorum. Reads are still checked. */
   public void leadersMayLeadOn() {
     checksQuorum = false;
   }
 
-  /** When the one was last answered by the other. */
+  /** Returns when the leader last received a reply from the peer. */
   long heard(int leader, int peer) {
     return heard[leader][peer];
   }
 
   /**
-   * Whether it has heard so many since then that they are a quorum with itself, under a membership
-   * that it may have gone by meanwhile.
+   * Whether the node and the peers that replied since the given time form a quorum, under any
+   * membership that the node may have used.
    */
   private boolean hasQuorum(int slot, long[] ofEach, long since) {
     return protocol.isQuorumWith(slot, since, voter -> ofEach[voter] >= since);

@@ -17,12 +17,15 @@ import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
 /**
- * A leader hands over for a reason, to a node that holds its whole log, and behind the release of a
- * quorum's promises (thesis §3.10). Where priority is the only reason it does so seldom, and to
- * nobody who has started lately.
+ * Checks that a leader transfers leadership only for a valid reason, only to a node that has its
+ * entire log, and only after a quorum has released its lease grants (Raft thesis, section 3.10).
+ *
+ * <p>Valid reasons are a request, shutdown, a stall, a slow or full disk, and a target with higher
+ * priority. Transfers by priority must be ten election timeouts apart, and their target must not
+ * have restarted in that time.
  */
 public final class LeadershipTransferChecks implements SimulatedNetwork.Observer {
-  /** Ten election timeouts by a clock that is fast, less what stages are late. */
+  /** Ten election timeouts, less an allowance for a fast clock and scheduling delay. */
   private static final int YIELD_TIMEOUTS = 9;
 
   private static final long LATE_NANOS = 100_000_000L;
@@ -35,7 +38,7 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     final boolean[] released;
     final boolean[] wasTold;
 
-    /** Since when it has not yielded. */
+    /** Time of the election, or of the last attempted transfer by priority. */
     long steadySince;
 
     long yieldedAt = NEVER;
@@ -60,10 +63,10 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
   private final int[][] told;
 
   /**
-   * Of nodes with those settings.
+   * Creates the checker.
    *
-   * @param hasReason whether a node is asked to hand over, is closed, or is held up by what no disk
-   *     shows
+   * @param hasReason whether the node in a slot was asked to transfer leadership, is closing, or is
+   *     stalled by something other than its disk
    */
   public LeadershipTransferChecks(
       Simulation simulation,
@@ -79,7 +82,10 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     Arrays.setAll(leads, slot -> new Lead(0, settings.length, 0));
   }
 
-  /** How often the one has told the other to take over, as a voter and in all its terms. */
+  /**
+   * Counts the TimeoutNow messages from the leader to the successor in all terms, except those sent
+   * while the leader was being removed or demoted.
+   */
   public int told(int leader, int successor) {
     return told[leader][successor];
   }
@@ -131,7 +137,10 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     return settings[slot].electionTimeoutNanos();
   }
 
-  /** A hand-over that began before is over, by a clock that is slow. */
+  /**
+   * Returns the earliest start time of a transfer that could still be running, allowing for a slow
+   * clock.
+   */
   private long lately(int slot) {
     return simulation.now() - timeout(slot) * 11 / 10 - LATE_NANOS;
   }
@@ -148,8 +157,8 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
   }
 
   /**
-   * Whether it is to be no voter: then it waits for nothing (§6). Its own disk may be the last to
-   * hear of that.
+   * Whether the leader is being removed or demoted, in which case it transfers without waiting
+   * (Raft paper, section 6). The change may not be on its own disk yet.
    */
   private boolean goes(int slot) {
     List<Membership> all = new ArrayList<>(protocol.members().since(simulation.now()));
@@ -176,7 +185,7 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
       throw protocol.fail(
           "HAND_OVER_HAS_REASON",
           from,
-          "sends " + message + " to " + Names.id(to) + ", and nobody has asked for that");
+          "sent " + message + " to " + Names.id(to) + " without a reason to transfer leadership");
     }
     long longAgo = simulation.now() - YIELD_TIMEOUTS * timeout(from);
     if (lead.yieldedAt < lately(from)) {
@@ -184,7 +193,10 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
         throw protocol.fail(
             "YIELDS_SELDOM",
             from,
-            "yields, and was elected or has tried to at " + lead.steadySince / 1e9 + " s");
+            "transferred leadership by priority too soon after its election or last"
+                + " attempt at "
+                + lead.steadySince / 1e9
+                + " s");
       }
       lead.yieldedAt = simulation.now();
       lead.steadySince = simulation.now();
@@ -194,12 +206,16 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
       throw protocol.fail(
           "YIELDS_TO_THE_STEADY",
           from,
-          "yields to " + Names.id(to) + ", which has started at " + started / 1e9 + " s");
+          "transferred leadership by priority to "
+              + Names.id(to)
+              + ", which started only at "
+              + started / 1e9
+              + " s");
     }
     simulation.marks().hitIf(isLastWord, LeadershipTransferCoverage.YIELDED_BY_PRIORITY);
   }
 
-  /** Whether one of those voters has a higher priority than the leader. */
+  /** Whether any voter that matches the predicate has a higher priority than the leader. */
   public static boolean prefers(Membership members, int leader, Predicate<Member> meant) {
     Member self = members.member(Names.id(leader));
     return self != null
@@ -213,11 +229,11 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
       throw protocol.fail(
           "SUCCESSOR_HAS_ALL",
           from,
-          "tells "
+          "sent TimeoutNow to "
               + Names.id(to)
-              + " to take over, who has matched "
+              + ", whose match index "
               + lead.matched[to]
-              + " of "
+              + " is below the last index "
               + last);
     }
     if (lead.wasPromised
@@ -225,7 +241,7 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
       throw protocol.fail(
           "RELEASED_FIRST",
           from,
-          "tells " + Names.id(to) + " to take over, and no quorum has answered its release");
+          "sent TimeoutNow to " + Names.id(to) + " before a quorum released its lease grants");
     }
     simulation.marks().hitIf(lead.wasPromised, LeadershipTransferCoverage.PROMISES_RELEASED);
   }

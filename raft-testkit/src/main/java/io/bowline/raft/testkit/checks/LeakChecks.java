@@ -6,16 +6,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the memory of a process when everything has come to rest. A list, map, queue or buffer
- * that has no line here may hold a few for each peer, and nothing for each call that ever was.
+ * Checks that an idle process retains a bounded amount of memory. A collection or buffer that is
+ * not listed here may hold a few elements per peer, but nothing per completed call.
  *
- * @param peers how many other nodes there are
- * @param groups that it serves
- * @param clients how many connections of clients it may have
- * @param files of its log, and pieces of 64 KiB of them
- * @param terms that its log knows
- * @param tailBytes of frames that it keeps in memory, and the largest message beside them
- * @param allAnswer whether no peer is cut off: what was sent to such a one waits for ever
+ * @param peers number of other nodes
+ * @param groups number of groups in the process
+ * @param clients maximum number of client connections
+ * @param files number of log files plus the number of 64 KiB ranges in them
+ * @param terms number of terms in the log
+ * @param tailBytes size of the tail cache plus the largest message
+ * @param allAnswer whether all peers are reachable; batches sent to an unreachable peer stay
+ *     unacknowledged
  */
 public record LeakChecks(
     int peers, int groups, int clients, long files, long terms, long tailBytes, boolean allAnswer) {
@@ -23,16 +24,16 @@ public record LeakChecks(
   private static final int FOR_EACH_PEER = 8;
   private static final long FEW_BYTES = 64 << 10;
 
-  /** What is written together grows this one, and it is one for each log. */
+  /** Each log has one staging buffer, which grows with the size of a group commit. */
   private static final long STAGING_BYTES = 1 << 20;
 
-  /** A chunk of a snapshot whose transfer has stood for less than a minute. */
+  /** A stalled snapshot transfer keeps one chunk for up to a minute. */
   private static final long CHUNK_BYTES = 256 << 10;
 
   private static final Set<String> CHUNKS =
       Set.of("SnapshotReceiver$Arriving.chunk", "SnapshotReader.chunk");
 
-  /** Batches in memory; around each of them lies the message that has brought it. */
+  /** The cached entry batches. Each also retains the message in which it arrived. */
   private static final String FRAMES = "TailCache.ring";
 
   private static final int MESSAGE_BYTES = 128;
@@ -40,11 +41,11 @@ public record LeakChecks(
   private static final String BY_ID = "SessionTable.sessions";
   private static final String BY_KEY = "SessionTable.byKey";
 
-  /** Replicated state, which is held against a model of its own. */
+  /** Session state is exempt because it is compared with its own reference model. */
   private static final Set<String> SESSIONS =
       Set.of("SessionState", "SessionState.ring", "ReplySizeTracker.sessions", BY_ID, BY_KEY);
 
-  /** What the files of the log have brought with them. */
+  /** Fields and classes that grow with the number of log files. */
   private static final Set<String> FILES =
       Set.of(
           "SparseLogIndex.segment",
@@ -53,11 +54,11 @@ public record LeakChecks(
           "Segment",
           "SealedSegments.kept");
 
-  /** The beginnings of the names of what is kept once for each connection of a client. */
+  /** Name prefixes of the objects that exist once per client connection. */
   private static final List<String> OF_A_CONNECTION =
       List.of("MembershipPublisher", "Greetings", "ReplyBuffer");
 
-  /** They count what has ever happened, or what is armed, and nothing that waits. */
+  /** Counters of cumulative totals or armed timers, which need not return to zero. */
   private static final Set<String> TOTALS =
       Set.of(
           "AdmissionControl.dropped",
@@ -68,11 +69,11 @@ public record LeakChecks(
           "GuardedEnvironment$Timer.ended",
           "GuardedEnvironment.timers");
 
-  /** Plain numbers that count what waits. */
+  /** Non-atomic counters of pending work, which must be zero when idle. */
   public static final List<String> WAITING =
       List.of("UnackedBatches.bytes", "ReadQueue.count", "TailCache.undurableBytes");
 
-  /** What should have been given back; {@code null} if all was. */
+  /** Describes the first leak found, or returns {@code null} if there is none. */
   public @Nullable String leak(HeapWalker held) {
     for (Map.Entry<String, Long> of : held.elements().entrySet()) {
       if (of.getValue() > elements(of.getKey())) {
@@ -90,13 +91,13 @@ public record LeakChecks(
     }
     for (Map.Entry<String, Long> of : held.counters().entrySet()) {
       if (of.getValue() != 0 && !isTotal(of.getKey())) {
-        return text(of, " that wait", 0);
+        return text(of, " pending items", 0);
       }
     }
     for (String counter : WAITING) {
       boolean isOfPeers = counter.equals("UnackedBatches.bytes");
       if (held.numbers().getOrDefault(counter, 0L) != 0 && (allAnswer || !isOfPeers)) {
-        return counter + " says " + held.numbers().get(counter) + ", and nothing waits";
+        return counter + " is " + held.numbers().get(counter) + " although nothing is pending";
       }
     }
     long sessions = held.elements().getOrDefault(BY_ID, 0L);
@@ -109,7 +110,7 @@ public record LeakChecks(
   }
 
   private static String text(Map.Entry<String, Long> of, String what, long allowed) {
-    return of.getKey() + " has " + of.getValue() + what + ", and " + allowed + " have a reason";
+    return of.getKey() + " has " + of.getValue() + what + ", above the limit of " + allowed;
   }
 
   private long elements(String name) {

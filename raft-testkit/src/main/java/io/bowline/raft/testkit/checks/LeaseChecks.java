@@ -13,12 +13,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds voters to the promises that the wire shows, over terms and lives, and knows until when each
- * leader may count on them. A promise is counted from the moment at which its round was sent, as
- * its leader does.
+ * Checks that a voter neither campaigns nor grants a vote or pre-vote until its lease grant expires
+ * or is released, even across terms and restarts. A membership on the voter's disk must allow the
+ * grant's duration.
+ *
+ * <p>Also tracks how long each leader may rely on its grants. Like the leader, it measures a grant
+ * from the time at which the heartbeat round was sent.
  */
 final class LeaseChecks implements SimulatedNetwork.Observer {
-  /** The newest promise of a directory, and until when it holds whatever its clock does. */
+  /**
+   * A replica's latest lease grant, and the earliest time at which it can expire given clock drift.
+   */
   private record Promise(@Nullable Peer directory, int life, long term, long until) {}
 
   private final Simulation simulation;
@@ -26,16 +31,16 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
   private final HeartbeatRoundTimes rounds;
   private final @Nullable Promise[] promises;
 
-  /** The newest term whose release each node has heard. */
+  /** Per node, the latest term for which it received a Release message. */
   private final long[] released;
 
-  /** Until when each leader may count on each voter, at most. */
+  /** The latest time until which a lease grant may be relied on, by leader and voter. */
   private final long[][] counted;
 
-  /** No round of that leader counts that was sent before. */
+  /** Per leader, when its lease was last invalidated. Earlier heartbeat rounds no longer count. */
   private final long[] endedAt;
 
-  /** The newest term in which each node has led, and in which it has given up its lease. */
+  /** Per node, the latest term in which it was leader. */
   private final long[] led;
 
   private final long[] gaveUp;
@@ -54,7 +59,7 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
     protocol.members().watch(entry -> membershipAppended(entry.id().term()));
   }
 
-  /** Whether that node may have held a lease at some moment since then. */
+  /** Whether the leader may have held a lease at any moment since the given time. */
   boolean mayHaveHeld(int leader, long since) {
     return protocol.isQuorumWith(leader, since, voter -> counted[leader][voter] >= since);
   }
@@ -75,11 +80,11 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
         throw protocol.fail(
             "PROMISE_KEPT",
             from,
-            "sends "
+            "sent "
                 + message
-                + ", its promise of term "
+                + ", but its lease grant of term "
                 + promise.term()
-                + " runs until "
+                + " lasts until "
                 + promise.until() / 1e9
                 + " s");
       }
@@ -101,7 +106,7 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
     if (message instanceof Message.HeartbeatReply reply && reply.promisedNanos() > 0) {
       long sentAt = rounds.sentAt(reply);
       if (reply.term() == led[to] && gaveUp[to] < led[to] && sentAt >= endedAt[to]) {
-        // nine tenths of it, by a clock that is 5 % slow
+        // The leader uses 90% of the grant, and its clock may run 5% slow.
         counted[to][from] = Math.max(counted[to][from], sentAt + reply.promisedNanos() * 19 / 20);
       }
     } else if (message instanceof Message.Release) {
@@ -133,10 +138,11 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
       throw protocol.fail(
           "PROMISE_IS_DURABLE",
           slot,
-          "sends " + reply + ", no membership on its disk allows so much");
+          "sent " + reply + ", but no membership on its disk allows such a long lease");
     }
     long until =
-        rounds.sentAt(reply) + reply.promisedNanos() * 19 / 20; // its clock may be 5 % fast
+        // The voter's clock may run 5% fast.
+        rounds.sentAt(reply) + reply.promisedNanos() * 19 / 20;
     Promise before = running(slot);
     if (before == null || before.until() < until) {
       promises[slot] =
@@ -148,7 +154,7 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** Whether a start would find a bound of that length. */
+  /** Whether a restart would recover a lease bound of at least this duration. */
   private boolean isAllowed(int slot, long nanos) {
     Membership founding = protocol.members().founding();
     if (founding != null && founding.settings().leaseBoundNanos() >= nanos) {

@@ -9,9 +9,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Checks the notes that one node's log keeps beside its entries: the commit index keeps up with
- * what is applied, and when nobody has written for a while the disk alone proves that all of it is
- * durable (durability D-c).
+ * Checks the hints stored with a node's log entries. The commit hint must keep up with the applied
+ * index. An idle log must end in a block that proves all its entries durable (durability D-c).
  */
 public final class LogHintChecks {
   private final Simulation simulation;
@@ -32,44 +31,45 @@ public final class LogHintChecks {
     return simulation.failure(check, Names.id(slot) + " " + what);
   }
 
-  /** Another life begins, and has written nothing. */
+  /** Resets the state when a new process opens the log. */
   void opened() {
     applied = 0;
     noted = 0;
     written = false;
   }
 
-  /** Its state machine is so far. */
+  /** Records the node's applied index. */
   void applied(long index) {
     applied = index;
   }
 
-  /** How far the state machine of its process is. */
+  /** Returns the applied index of the current process. */
   public long applied() {
     return applied;
   }
 
-  /** Entries are read that were written before. */
+  /** Counts one read of entries from storage. */
   void readsBack() {
     readBacks++;
   }
 
-  /** How often, over all its lives. */
+  /** Returns the number of log reads from storage, across restarts. */
   public long readBacks() {
     return readBacks;
   }
 
-  /** Entries are written, and so much of those that are durable is said to be committed. */
+  /** Checks and records the commit hint of an append. */
   void notes(long commitIndex, long durable) {
     if (commitIndex < Math.min(applied, durable)) { // a snapshot may be ahead of the log
       throw fail(
-          "HINTS_KEEP_UP", "notes that " + commitIndex + " is committed, applied " + applied);
+          "HINTS_KEEP_UP",
+          "wrote commit hint " + commitIndex + ", below its applied index " + applied);
     }
     noted = commitIndex;
     written = true;
   }
 
-  /** It rests, and its last index is that one. */
+  /** Checks that the idle log ends in a block that proves it durable up to index {@code last}. */
   public void requireProof(Path directory, long last) {
     if (!written) {
       return;
@@ -77,15 +77,20 @@ public final class LogHintChecks {
     try {
       LastLogBlock newest = LastLogBlock.of(disk, directory);
       boolean proven =
-          newest == null // a new segment: the footer of the one before it is the proof
+          newest == null // In a new segment, the previous segment's footer is the proof.
               || (newest.isProof() && newest.last() == last && newest.commit() >= noted);
       if (!proven) {
         throw fail(
             "IDLE_IS_PROVEN",
-            "rests with " + newest + " at the end of " + last + " entries, noted was " + noted);
+            "is idle, but its last block "
+                + newest
+                + " does not prove last index "
+                + last
+                + " and commit hint "
+                + noted);
       }
     } catch (IOException e) {
-      throw fail("IDLE_IS_PROVEN", "rests with a log that nobody can read: " + e);
+      throw fail("IDLE_IS_PROVEN", "is idle with an unreadable log: " + e);
     }
   }
 }

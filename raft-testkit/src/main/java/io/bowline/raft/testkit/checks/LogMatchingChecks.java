@@ -14,14 +14,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry for each (index, term) that was ever sent or written, with the term of the one before
- * it: by induction two logs that share one entry share all before it (§5.3).
+ * Checks Log Matching: all entries sent or written with the same index and term have the same
+ * content and previous term. By induction, two logs that share an entry share all earlier entries
+ * (Raft paper, section 5.3).
  */
 final class LogMatchingChecks {
   private final Simulation simulation;
   private final LongTable entries = new LongTable();
 
-  /** Of the frame at each index; of the largest, where several terms have had one. */
+  /** Frame size by index; the largest if several terms used the index. */
   private int[] frameBytes = new int[0];
 
   private @Nullable SessionModel sessions;
@@ -31,17 +32,17 @@ final class LogMatchingChecks {
     this.simulation = simulation;
   }
 
-  /** Each new entry is told to it. */
+  /** Registers the session model to receive each new entry. */
   void tell(SessionModel model) {
     sessions = model;
   }
 
-  /** Each new membership is told to them. */
+  /** Registers the membership history to receive each new membership entry. */
   void tell(MemberIncarnations named) {
     members = named;
   }
 
-  /** Of the frames behind the one index, up to the other. */
+  /** Sums the frame sizes from the first index (exclusive) to the second (inclusive). */
   long bytesBetween(long behind, long last) {
     long bytes = 0;
     for (long index = behind + 1; index <= last && index < frameBytes.length; index++) {
@@ -57,7 +58,7 @@ final class LogMatchingChecks {
     frameBytes[index] = Math.max(frameBytes[index], Frame.HEADER_BYTES + payloadBytes);
   }
 
-  /** How many entries there ever were. */
+  /** Returns the number of distinct entries seen. */
   int size() {
     return entries.size();
   }
@@ -70,7 +71,8 @@ final class LogMatchingChecks {
     long known = entries.putIfAbsent(id, content);
     if (known != 0 && known != content) {
       throw simulation.failure(
-          "LOG_MATCHING", "two entries are " + cursor.index() + "@" + cursor.term());
+          "LOG_MATCHING",
+          "two different entries have the ID " + cursor.index() + "@" + cursor.term());
     }
     if (known == 0) {
       noteSize((int) cursor.index(), cursor.payload().remaining());

@@ -20,8 +20,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Holds each membership entry against the one before it and against what operators have asked for,
- * and each outcome of a wish against the entries.
+ * Checks that each membership entry is a legal successor of the previous one and results from a
+ * pending operator request whose expected index is still current. Also checks that reported
+ * outcomes and removals agree with the log.
  */
 public final class MembershipChangeChecks {
   private final Simulation simulation;
@@ -30,12 +31,12 @@ public final class MembershipChangeChecks {
   private final VoterReadinessChecks readiness;
   private final List<RequestedMembershipChange> wishes = new ArrayList<>();
 
-  /** The wishes of which each entry may be a step. */
+  /** For each membership entry, the requests that may have caused it. */
   private final Map<EntryId, List<RequestedMembershipChange>> steps = new HashMap<>();
 
   private boolean knowsAllWishes;
 
-  /** From now on it sees each new entry. */
+  /** Creates the checker and subscribes it to new membership entries. */
   public MembershipChangeChecks(
       Simulation simulation,
       ProtocolChecks protocol,
@@ -48,18 +49,24 @@ public final class MembershipChangeChecks {
     members.watch(this::appended);
   }
 
-  /** Nobody asks a node for a change without saying so here. */
+  /**
+   * Declares that all requests are reported to this checker, so an unrequested change is a
+   * violation.
+   */
   public void knowsAllWishes() {
     knowsAllWishes = true;
   }
 
-  /** An operator has that wish. */
+  /** Records an operator's request for a membership change. */
   public void asked(RequestedMembershipChange wish) {
     wishes.add(wish);
     protocol.foundings().invited(wish.newcomers());
   }
 
-  /** Now and then: what is committed by now, a learner must have a little later. */
+  /**
+   * Samples the commit index, to check later that promoted learners had caught up. Called
+   * periodically.
+   */
   public void census() {
     readiness.census();
   }
@@ -67,16 +74,18 @@ public final class MembershipChangeChecks {
   private void appended(MembershipAt entry) {
     int leader = protocol.elections().leaderOf(entry.id().term());
     if (leader < 0) {
-      throw simulation.failure("CHANGE_IN_OWN_TERM", "nobody has led the term of " + entry);
+      throw simulation.failure("CHANGE_IN_OWN_TERM", "no leader is known for the term of " + entry);
     }
     List<MembershipAt> chain = members.before(entry.id(), protocol.node(leader).log());
     List<Membership> earlier = new ArrayList<>();
-    earlier.add(Objects.requireNonNull(members.founding(), "entries come behind the founding"));
+    earlier.add(
+        Objects.requireNonNull(
+            members.founding(), "a membership entry was written before bootstrap completed"));
     chain.forEach(at -> earlier.add(at.membership()));
     Membership before = earlier.get(earlier.size() - 1);
     String wrong = MembershipTransitionRules.wrong(earlier, entry.id().index(), entry.membership());
     if (wrong != null) {
-      throw simulation.failure("LEGAL_CHANGE", wrong + ": " + entry + " behind " + before);
+      throw simulation.failure("LEGAL_CHANGE", wrong + ": " + entry + " follows " + before);
     }
     if (before.isJoint()) {
       EntryId joint = chain.get(chain.size() - 1).id();
@@ -103,14 +112,15 @@ public final class MembershipChangeChecks {
             .toList();
     if (meant.isEmpty()) {
       throw simulation.failure(
-          "CHANGE_IS_WISHED", "nobody waits for " + entry + " behind " + before);
+          "CHANGE_IS_WISHED",
+          "no pending request explains the change from " + before + " to " + entry);
     }
     List<RequestedMembershipChange> current =
         meant.stream().filter(wish -> isCurrent(wish, chain)).toList();
     if (current.isEmpty()) {
       throw simulation.failure(
           "COMPARE_AND_SET",
-          entry + " is appended for " + meant + ", which has not read " + before);
+          entry + " was appended for " + meant + ", whose expected index is older than " + before);
     }
     steps.put(entry.id(), current);
     if (current.size() == 1 && entry.membership().isJoint()) {
@@ -124,7 +134,9 @@ public final class MembershipChangeChecks {
     }
   }
 
-  /** Whether nobody else has changed anything since the index that it has read. */
+  /**
+   * Whether no different request has changed the membership since this request's expected index.
+   */
   private boolean isCurrent(RequestedMembershipChange wish, List<MembershipAt> chain) {
     return wish.readIndex() < 0
         || chain.stream()
@@ -142,19 +154,18 @@ public final class MembershipChangeChecks {
     simulation.marks().hitIf(noneIsLeft, MembershipCoverage.NO_FOUNDER_LEFT);
   }
 
-  /** A node has told an operator so. */
+  /** Checks the outcome that a node returned for the request. */
   public void told(RequestedMembershipChange wish, MembershipOutcome outcome) {
     if (outcome instanceof Done done) {
       requireDone(wish, done);
     } else if (outcome instanceof Conflict conflict) {
       requireConflict(wish, conflict);
     } else if (outcome instanceof Refused && wish.isDecidedAtOnce()) {
-      throw simulation.failure(
-          "REFUSAL_IS_TRUE", wish + " is in the log, and is answered by " + outcome);
+      throw simulation.failure("REFUSAL_IS_TRUE", wish + " is in the log, but returned " + outcome);
     }
   }
 
-  /** A node says that this one is committed. */
+  /** Checks that the membership reported as done is committed at the reported index. */
   public void requireCommitted(Done done) {
     if (members.history().stream()
         .noneMatch(
@@ -166,7 +177,7 @@ public final class MembershipChangeChecks {
   private void requireDone(RequestedMembershipChange wish, Done done) {
     requireCommitted(done);
     if (!wish.isTrueOf(done.membership())) {
-      throw simulation.failure("DONE_IS_TRUE", wish + " is answered by " + done);
+      throw simulation.failure("DONE_IS_TRUE", wish + " is not satisfied by its outcome " + done);
     }
   }
 
@@ -181,7 +192,9 @@ public final class MembershipChangeChecks {
     boolean areItsOwn =
         since.stream().allMatch(at -> isOnlyOf(wish, steps.getOrDefault(at.id(), List.of())));
     if (!isWritten || (knowsAllWishes && areItsOwn)) {
-      throw simulation.failure("CONFLICT_IS_TRUE", wish + " is answered by " + conflict);
+      throw simulation.failure(
+          "CONFLICT_IS_TRUE",
+          wish + " returned a conflict that the log does not show: " + conflict);
     }
   }
 
@@ -192,16 +205,18 @@ public final class MembershipChangeChecks {
             .allMatch(other -> wish.isLike(other) && other.readIndex() == wish.readIndex());
   }
 
-  /** That node says that the entry at that index has removed it. */
+  /** Checks a node's report that the entry at the index removed it. */
   public void removed(int slot, long index) {
     long truth = protocol.foundings().removedAt(slot);
     if (truth == 0 || truth != index) {
       throw protocol.fail(
           "REMOVED_BY_PROOF",
           slot,
-          "says that it was removed at "
+          "reported its removal at index "
               + index
-              + (truth == 0 ? ", and nothing that is committed says so" : ", it was at " + truth));
+              + (truth == 0
+                  ? ", but no removal is committed"
+                  : ", but it was removed at " + truth));
     }
     simulation.marks().hit(MembershipCoverage.TOLD_OF_REMOVAL);
   }

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The memberships in one node's log: one change at a time, and all of them found by a start. */
+/**
+ * Checks the membership entries in one node's log. A leader may append one only after the previous
+ * one and an entry of its own term have committed. A restart must recover all of them.
+ */
 final class MembershipLogChecks {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
@@ -28,7 +31,7 @@ final class MembershipLogChecks {
     this.slot = slot;
   }
 
-  /** A start has recovered that log, and has read those memberships in it. */
+  /** Checks that recovery found exactly the membership entries that the recovered log contains. */
   void opened(LogTermModel recovered, LogShape read) {
     held.clear();
     List<MembershipAt> expected = in(recovered, read.before().index());
@@ -38,11 +41,14 @@ final class MembershipLogChecks {
     if (!expected.equals(read.memberships())) {
       throw fail(
           "RECOVERED_MEMBERSHIPS",
-          "wrote " + expected + ", a start has read " + read.memberships());
+          "wrote the memberships " + expected + ", but recovered " + read.memberships());
     }
   }
 
-  /** Those among all that was ever written here that this log holds, oldest first. */
+  /**
+   * Returns the membership entries written by this node that the log contains after the index,
+   * oldest first.
+   */
   private List<MembershipAt> in(LogTermModel log, long behind) {
     return everWritten.stream()
         .filter(at -> at.id().index() > behind && log.holds(at.id().index(), at.id().term()))
@@ -50,13 +56,13 @@ final class MembershipLogChecks {
         .toList();
   }
 
-  /** The entries from there on are gone. */
+  /** Forgets the memberships from index {@code first} on. */
   void truncated(long first) {
     simulation.marks().hitIf(held.ceilingKey(first) != null, LogCoverage.TRUNCATED_MEMBERSHIP);
     held.tailMap(first, true).clear();
   }
 
-  /** A snapshot stands for the whole log, and brings the last one that it stands for. */
+  /** Replaces all memberships with that of an installed snapshot. */
   void installed(MembershipAt at) {
     held.clear();
     if (at.id().index() > 0) {
@@ -64,22 +70,26 @@ final class MembershipLogChecks {
     }
   }
 
-  /** One is written by a node that is in that term. */
+  /** Checks a membership entry that the node writes while in the given term. */
   void appends(MembershipAt at, long term) {
     long before = held.isEmpty() ? 0 : held.lastKey();
     boolean leads = protocol.leads(slot, term);
     if (leads && protocol.committed().lastTerm() < term) {
       throw fail(
           "CHANGE_IN_OWN_TERM",
-          "membership at "
+          "appended a membership at "
               + at.id()
-              + ", committed is nothing of its term: "
+              + " before committing an entry of its term; the committed log is "
               + protocol.committed());
     }
     if (leads && before > protocol.commitIndex()) {
       throw fail(
           "ONE_CHANGE_AT_A_TIME",
-          "membership at " + at.id() + " while the one at " + before + " is not committed");
+          "appended a membership at "
+              + at.id()
+              + " before the membership at "
+              + before
+              + " committed");
     }
     held.put(at.id().index(), at.membership());
     everWritten.add(at);

@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The rare events that are seen on the wire. */
+/** Records the coverage points that can be detected from network messages. */
 public final class MessageCoverageRecorder implements SimulatedNetwork.Observer {
   private static final int MANY = 16;
 
@@ -26,7 +26,7 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
   private final long[] heardLeaderAt;
   private long position;
 
-  /** The messages from one node to another, as far as marks need them. */
+  /** The state needed to detect coverage points in the messages from one node to another. */
   private static final class Path {
     private long term;
     private int replication;
@@ -41,7 +41,10 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
       return isFirst && chunk.offset() > 0;
     }
 
-    /** Whether a newer replication has begun on it in the same term. */
+    /**
+     * Records the replication stream's number and returns whether a newer stream has started in the
+     * same term.
+     */
     boolean isOver(long ofTerm, int number) {
       if (ofTerm > term) {
         term = ofTerm;
@@ -101,7 +104,9 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
     }
   }
 
-  /** Whether it was the last to ask for votes, in a term that nobody has won yet. */
+  /**
+   * Whether the node is a candidate in the latest election, and that election has no winner yet.
+   */
   public boolean isCandidate(int slot) {
     return !candidates.isEmpty()
         && candidates.lastEntry().getValue().contains(slot)

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The segmented storage as it ships, and beside it who looks on at what it is asked for. */
+/** Wraps the production storage and reports its calls to {@link StorageChecks}. */
 public final class ObservedStorage implements RaftStorage {
   private final RaftStorage storage;
   private final StorageChecks checks;
@@ -35,10 +35,10 @@ public final class ObservedStorage implements RaftStorage {
     this.checks = checks;
   }
 
-  /** The same of a place that is not open yet. */
+  /** Wraps a provider so that every storage that it opens is observed. */
   public static StorageProvider provider(StorageProvider place, StorageChecks checks) {
     return new StorageProvider() {
-      /** It stands in the log, and so in the trace. */
+      /** Must be deterministic because it is logged and so becomes part of the trace. */
       @Override
       public String toString() {
         return "its simulated disk";

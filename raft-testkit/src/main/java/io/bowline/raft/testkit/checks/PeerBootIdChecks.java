@@ -12,21 +12,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a node which has heard one start of a directory hears only later ones: any other one
- * is of a copy, which has forgotten what was promised since (identity 12). What a node has heard of
- * a directory that counts it knows in its later lives, too, as long as its own disk is there: that
- * start is durable there before anything of it is heard (identity 11).
+ * Checks that a node never accepts messages from a restored copy of a peer, which may have lost
+ * votes and acknowledgements (identity 12). A peer's boot history must contain the last boot ID
+ * that the node accepted from it. The node must save each boot ID durably before accepting messages
+ * under it, so that this holds across restarts (identity 11).
  */
 final class PeerBootIdChecks {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
 
-  /** By the listening node and the speaking one. */
+  /** The last accepted boot ID, by receiver and sender. */
   private final @Nullable StartPair[][] newest;
 
   private final @Nullable Incarnation[][] directory;
 
-  /** The starts on the disk of the listening node. */
+  /** Per receiver, the peer boot IDs on its disk. */
   private final List<Map<Incarnation, StartPair>> remembered = new ArrayList<>();
 
   PeerBootIdChecks(Simulation simulation, ProtocolChecks protocol, int nodes) {
@@ -39,23 +39,23 @@ final class PeerBootIdChecks {
     }
   }
 
-  /** A start has read that from its disk. */
+  /** Records the peer boot IDs that a starting node read from disk. */
   void opened(int slot, Map<Incarnation, StartPair> read) {
     remembered.set(slot, new HashMap<>(read));
   }
 
-  /** That start of a directory is durable there. */
+  /** Records that the node has saved a peer's boot ID durably. */
   void remembers(int slot, Incarnation of, StartPair start) {
     remembered.get(slot).put(of, start);
   }
 
-  /** Its disk is another one now: it has heard nobody. */
+  /** Clears the node's accepted boot IDs after its disk was replaced. */
   void forgot(int slot) {
     Arrays.fill(newest[slot], null);
     Arrays.fill(directory[slot], null);
   }
 
-  /** A message of a living process was handed over. */
+  /** Checks the delivery of a message whose sender is still running. */
   void heard(int from, int to) {
     StorageChecks speaker = protocol.node(from);
     Incarnation incarnation = speaker.incarnation();
@@ -72,13 +72,12 @@ final class PeerBootIdChecks {
       throw simulation.failure(
           "COPY_ACCEPTED",
           Names.id(to)
-              + " hears start "
+              + " accepted boot ID "
               + start
               + " of "
               + Names.id(from)
-              + ", whose file does not hold start "
-              + before
-              + " that it has heard before");
+              + ", whose boot history lacks the previously accepted "
+              + before);
     }
     newest[to][from] = start;
     StartPair durable = remembered.get(to).get(incarnation);
@@ -86,11 +85,11 @@ final class PeerBootIdChecks {
       throw simulation.failure(
           "START_REMEMBERED",
           Names.id(to)
-              + " hears start "
+              + " accepted boot ID "
               + start
               + " of "
               + Names.id(from)
-              + ", of which its disk remembers "
+              + ", but the boot ID saved on its disk is "
               + durable);
     }
   }

@@ -10,13 +10,16 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 
 /**
- * Nothing is promised that the disk would not remember (durability O4), nothing at all after a
- * failed write (durability D-e), and no node leads that cannot write.
+ * Checks that terms, votes and entries are durable before a node sends a message that depends on
+ * them (durability O4). Also checks that a node stops sending after a failed write (durability
+ * D-e), and that a leader steps down when its disk stalls or is full.
  */
 public final class PersistBeforeSendChecks {
   private static final long MILLI = 1_000_000L;
 
-  /** Hand-offs between stages that are late, each by some twenty of its means at most. */
+  /**
+   * Allowance for delayed hand-offs between stages, each at most about twenty times the mean delay.
+   */
   private static final long HAND_OFF_NANOS = 500 * MILLI;
 
   private final Simulation simulation;
@@ -35,9 +38,12 @@ public final class PersistBeforeSendChecks {
     this.patience = new long[nodes];
   }
 
-  /** That node may lead without a completed write for two of these. */
+  /**
+   * Sets the node's election timeout. A leader must step down once a write has stalled for two of
+   * them.
+   */
   public void electionTimeout(int slot, long nanos) {
-    // its clock may run 5 % slow, and it looks at each heartbeat at the latest
+    // The clock may run 5% slow, and the leader may notice only at its next heartbeat.
     patience[slot] = 2 * nanos + nanos / 5 + HAND_OFF_NANOS;
   }
 
@@ -46,40 +52,44 @@ public final class PersistBeforeSendChecks {
     awakeSince[slot] = simulation.now();
   }
 
-  /** By its clock no time passes until then: it cannot know that it waits. */
+  /**
+   * Records that the node's clock is stopped until the given time, so it cannot detect timeouts.
+   */
   public void clockStands(int slot, long until) {
     clockGoesSince[slot] = Math.max(clockGoesSince[slot], until);
   }
 
-  /** Its process gets no turn until then. */
+  /** Records that the node's process is paused until the given time. */
   public void paused(int slot, long until) {
     awakeSince[slot] = Math.max(awakeSince[slot], until);
   }
 
   /**
-   * It says that it leads: its own vote counts when its ballot is durable (durability O4), alone
-   * too.
+   * Checks that a new leader's vote for itself is durable, even if it is the only voter (durability
+   * O4).
    */
   public void leads(int slot, long term) {
     Ballot ballot = ballot(slot);
     boolean votedForItself = ballot.isFor(Names.id(slot));
     if (ballot.term() < term || (ballot.term() == term && !votedForItself)) {
       throw protocol.fail(
-          "PERSIST_BEFORE_SEND", slot, "leads " + term + ", its disk says " + ballot);
+          "PERSIST_BEFORE_SEND",
+          slot,
+          "became leader of term " + term + ", but its durable term and vote are " + ballot);
     }
   }
 
-  /** Whether it ran all the time since then. */
+  /** Whether the process has run without a pause since the given time. */
   boolean isAwakeSince(int slot, long time) {
     return awakeSince[slot] < time;
   }
 
-  /** Whether its process and its clock did. */
+  /** Whether both the process and its clock have run continuously since the given time. */
   boolean ranSince(int slot, long time) {
     return isAwakeSince(slot, time) && clockGoesSince[slot] < time;
   }
 
-  /** Whether its clock did. */
+  /** Whether the node's clock has run continuously since the given time. */
   boolean clockWentSince(int slot, long time) {
     return clockGoesSince[slot] <= Math.max(0, time);
   }
@@ -123,17 +133,19 @@ public final class PersistBeforeSendChecks {
     Ballot ballot = ballot(from);
     boolean holds = ballot.term() > term || (ballot.term() == term && ballot.isFor(candidate));
     if (!holds) {
-      throw broken(from, message, "its disk says " + ballot);
+      throw broken(from, message, "its durable term and vote are " + ballot);
     }
   }
 
   private void requireTerm(int from, Message message) {
     if (ballot(from).term() < message.term()) {
-      throw broken(from, message, "its disk says " + ballot(from));
+      throw broken(from, message, "its durable term and vote are " + ballot(from));
     }
   }
 
-  /** Up to there its log agrees with that of the term's leader, on its disk. */
+  /**
+   * Checks that the follower's durable log matches the leader's log up to the acknowledged index.
+   */
   private void matched(int from, Message.AppendReply reply) {
     long match = reply.matchIndex();
     if (match == 0 || ballot(from).term() > reply.term()) {
@@ -147,12 +159,13 @@ public final class PersistBeforeSendChecks {
         behind != reply.term() && behind != protocol.leadersTermAt(reply.term(), match + 1);
     protocol.marks().hitIf(isOthers, ReplicationCoverage.MATCHED_BEFORE_OTHERS_ENTRIES);
     if (!holds && !protocol.isSpoilt(from)) {
-      throw broken(from, reply, "its disk holds " + held + ", the leader has term " + wanted);
+      throw broken(
+          from, reply, "its durable log is " + held + " and the leader's entry has term " + wanted);
     }
   }
 
   private SimulationFailure broken(int from, Message message, String what) {
-    return protocol.fail("PERSIST_BEFORE_SEND", from, "sends " + message + ", " + what);
+    return protocol.fail("PERSIST_BEFORE_SEND", from, "sent " + message + ", but " + what);
   }
 
   private void fence(int from, Message message) {
@@ -168,12 +181,13 @@ public final class PersistBeforeSendChecks {
     }
   }
 
-  /** A leader whose writes wait, or who knows that no more fit, makes room for another. */
+  /** Checks that a leader with a stalled or full disk steps down in time. */
   private void requireWritable(int from, Message message) {
     WriteOrderChecks disk = protocol.node(from).writes();
-    requireLeadsNotSince(from, disk.busySince(), patience[from], message, "its last write waits");
+    requireLeadsNotSince(
+        from, disk.busySince(), patience[from], message, "a write has been pending");
     long fullPatience = (patience[from] + HAND_OFF_NANOS) / 2 + HAND_OFF_NANOS;
-    requireLeadsNotSince(from, disk.fullSince(), fullPatience, message, "its disk is full");
+    requireLeadsNotSince(from, disk.fullSince(), fullPatience, message, "its disk has been full");
   }
 
   private void requireLeadsNotSince(
@@ -187,7 +201,7 @@ public final class PersistBeforeSendChecks {
       throw protocol.fail(
           "STALLED_LEADER",
           from,
-          "leads on with " + kind + ", " + why + " since " + since / 1e9 + " s");
+          "still sends " + kind + " as leader, although " + why + " since " + since / 1e9 + " s");
     }
   }
 }

@@ -27,9 +27,12 @@ import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
 /**
- * The ghost of the whole group, kept outside all nodes: the leaders and their logs, what is
- * committed, and for each node what its disk really holds. Every report of a commit is held against
- * the disks of a quorum, every leader against everything committed before it.
+ * Checks Raft's safety properties against a reference state of the whole group: its leaders, its
+ * committed log and each node's durable log. Also owns the more specialized checkers.
+ *
+ * <p>Only a leader may be first to commit an index, and the entry must be durable on a quorum and
+ * present on all later leaders. Leaders only append, and committed entries are not truncated. A
+ * node applies only entries that are committed and locally durable.
  */
 public final class ProtocolChecks implements SimulatedNetwork.Observer {
   private final Simulation simulation;
@@ -83,22 +86,18 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     return marks;
   }
 
-  /** The leaders of all terms. */
   ElectionChecks elections() {
     return elections;
   }
 
-  /** Which starts of directories were heard, and which of them are remembered. */
   PeerBootIdChecks starts() {
     return starts;
   }
 
-  /** Which disks are spoilt, and which may be. */
   public DiskCorruptionBudget budget() {
     return budget;
   }
 
-  /** What a node's configuration bounds. */
   public ResourceLimitChecks bounds() {
     return bounds;
   }
@@ -111,7 +110,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     return promises;
   }
 
-  /** The highest index that anybody has reported as committed. */
+  /** Returns the highest index that any node has reported as committed. */
   public long commitIndex() {
     return committed.last();
   }
@@ -121,18 +120,24 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     return committed.lastTerm();
   }
 
-  /** The terms of what is committed. */
+  /** Returns the terms of the committed entries. */
   LogTermModel committed() {
     return committed;
   }
 
-  /** Its disk was wiped, replaced or damaged: nobody may count on what it held. */
+  /**
+   * Records that the node's disk was erased, replaced or corrupted, so its contents cannot be
+   * relied on.
+   */
   public void spoilt(int slot) {
     budget.spoilt(slot);
     wire.forget(slot);
   }
 
-  /** Its directory is another one now, or none: it has met nobody. */
+  /**
+   * Forgets the node's bootstrap state, votes and peer boot IDs after its data directory was
+   * replaced or erased.
+   */
   public void replaced(int slot) {
     foundings.wiped(slot);
     starts.forgot(slot);
@@ -147,7 +152,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     return budget.isSpoilt(slot);
   }
 
-  // Lives.
+  // Restarts.
 
   void recovered(int slot, LogTermModel log, long term) {
     promises.recovered(slot);
@@ -168,21 +173,25 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   }
 
   /**
-   * The guard of truncations: a leader drops nothing, and an entry never goes in a term in which it
-   * is committed, or a later one. In an earlier one it may: a late message of a leader without it
-   * may reach a node that has not heard of the leader that committed it (§5.4.3).
+   * Checks a truncation. A leader never truncates, and no node removes an entry in or after the
+   * term in which it was committed. A node in an earlier term may do so, because a delayed message
+   * from an old leader can reach it before any from the committing leader (Raft paper, section
+   * 5.4.3).
    */
   void truncates(int slot, long first, LogTermModel log, EntryBatch batch) {
     truncationMarks(slot, first, log, batch);
     long term = nodes[slot].term();
     if (leads(slot, term)) {
-      throw fail("LEADER_APPENDS_ONLY", slot, "overwrites from " + first + " in " + term);
+      throw fail(
+          "LEADER_APPENDS_ONLY",
+          slot,
+          "overwrote its log from index " + first + " as leader of term " + term);
     }
     if (first <= elections.committedUpTo(term) && committed.holds(first, log.termAt(first))) {
       throw fail(
           "COMMITTED_STAYS",
           slot,
-          "truncates " + log + " from " + first + ", committed are " + committed);
+          "truncated " + log + " from index " + first + ", but the committed log is " + committed);
     }
   }
 
@@ -209,7 +218,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
 
   private void elected(int slot, long term) {
     if (elections.elected(slot, term)) {
-      bounds.leadsNoLonger(slot); // what it has written so far is of others
+      bounds.leadsNoLonger(slot); // entries of earlier terms do not count against the limit
       roles.is(slot, "LEADER", term);
     }
   }
@@ -252,7 +261,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** A leader says that it has committed so far. */
+  /** Checks the commit index in a leader's message. */
   private void commits(int slot, long term, long index) {
     if (index > committed.last()) {
       firstReport(slot, term, index);
@@ -273,7 +282,10 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     simulation.observer().commit(simulation.now(), slot, index);
   }
 
-  /** The newest term that it led. The only voter may tell nobody when it is elected. */
+  /**
+   * Returns the latest term that the node led. A sole voter may be elected without sending any
+   * message.
+   */
   private long termLedBy(int slot, long index) {
     Ballot own = nodes[slot].durable().ballot();
     if (own.isFor(Names.id(slot)) && !hasLeader(own.term()) && elections.votes().isAlone(slot)) {
@@ -281,12 +293,17 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     }
     long term = elections.newestTermOf(slot);
     if (term == 0) {
-      throw fail("COMMIT_BY_LEADER", slot, "commits " + index + " and never led");
+      throw fail(
+          "COMMIT_BY_LEADER",
+          slot,
+          "was first to commit index " + index + ", but has never been leader");
     }
     return term;
   }
 
-  /** Nobody has said so before: the disks of a quorum must hold it, and all later leaders. */
+  /**
+   * Checks that a newly committed entry is durable on a quorum and present on all later leaders.
+   */
   private void firstReport(int slot, long term, long index) {
     LogTermModel sample = commits.requireQuorum(slot, term, index);
     long before = committed.last();
@@ -299,13 +316,19 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
         throw fail(
             "LEADER_COMPLETENESS",
             later.getValue().slot(),
-            "led " + later.getKey() + " without " + index + "@" + term);
+            "was leader of term "
+                + later.getKey()
+                + " without the committed entry "
+                + index
+                + "@"
+                + term);
       }
     }
   }
 
   /**
-   * Whether that is true of each side of a membership that this node may have gone by since then.
+   * Whether the condition holds for every voter set of some membership that the node may have used
+   * since the given time.
    */
   boolean wentBy(int slot, long since, Predicate<List<Member>> isSo) {
     Membership own = nodes[slot].effective();
@@ -314,7 +337,8 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     }
     List<MembershipAt> pending = members.pending();
     for (Membership other : members.since(since)) {
-      // what ends a committed joint one is in force before anybody has seen it
+      // Once a joint configuration commits, its successor can take effect before it is sent or
+      // written.
       boolean isCommitted = pending.stream().noneMatch(at -> at.membership().equals(other));
       if (isCommitted
           ? isSo.test(ReferenceQuorum.incoming(other))
@@ -325,19 +349,21 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     return false;
   }
 
-  /** Whether those of whom that is true are a quorum with this node, under such a membership. */
+  /**
+   * Whether the node and the selected slots form a quorum of a membership that the node may have
+   * used since the given time.
+   */
   boolean isQuorumWith(int slot, long since, IntPredicate isSo) {
     Predicate<Member> counts =
         member -> Names.slot(member.id()) == slot || isSo.test(Names.slot(member.id()));
     return wentBy(slot, since, voters -> ReferenceQuorum.agree(voters, counts));
   }
 
-  /** How the group was founded. */
   public BootstrapChecks foundings() {
     return foundings;
   }
 
-  /** A directory's founding is that now, durably. */
+  /** Checks and records a bootstrap state that has become durable. */
   void wrote(int slot, Founding next) {
     foundings.wrote(slot, next);
     Membership record = next.record();
@@ -346,14 +372,12 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** Whose directories the founding record and the committed memberships name. */
+  /** Returns the group's membership history. */
   public MemberIncarnations members() {
     return members;
   }
 
-  /**
-   * Its state machine is so far: what it was given is committed, and durable here (durability O5).
-   */
+  /** Checks that the applied index is committed and durable on this node (durability O5). */
   public void applied(int slot, long index) {
     LogTermModel held = nodes[slot].durable().log();
     boolean durable = held.termAt(index) == committed.termAt(index) || budget.isSpoilt(slot);
@@ -361,42 +385,56 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
       throw fail(
           "APPLIED_IS_DURABLE",
           slot,
-          "applied " + index + " of " + committed + ", its disk holds " + held);
+          "applied index "
+              + index
+              + ", but the committed log is "
+              + committed
+              + " and its durable log is "
+              + held);
     }
     if (members.founding() == null) {
-      throw fail("FOUNDED_FIRST", slot, "applied " + index + ", and nobody is complete");
+      throw fail(
+          "FOUNDED_FIRST",
+          slot,
+          "applied index " + index + " before any replica completed bootstrap");
     }
     applied.applied(slot, index);
     simulation.observer().applied(simulation.now(), slot, index);
   }
 
-  /** Sessions are state too: nodes that have applied as much keep the same (I13). */
+  /** Checks that nodes at the same applied index have the same session table (I13). */
   public void sessions(int slot, long index, long hash) {
     sessions.kept(slot, index, hash);
   }
 
-  /** What the sessions of all nodes are held against. */
+  /** Sets the reference model for the nodes' session tables. */
   public void sessions(SessionModel model) {
     sessions.model(model);
     wire.entries().tell(model);
   }
 
-  /** Of its log that many bytes are in memory, when it has applied so far. */
+  /** Records the size of the node's tail cache at the given applied index. */
   public void cached(int slot, long index, long bytes) {
     nodes[slot].cached(index, bytes);
   }
 
-  /** Whether all that is committed stands on its disk, and not another term's entry there. */
+  /** Whether the node's durable log contains every committed entry. */
   public boolean hasAll(int slot) {
     long last = committed.last();
     return nodes[slot].durable().log().termAt(last) == committed.termAt(last);
   }
 
-  /** What is committed stands on this disk too: at the end, when everybody has caught up. */
+  /**
+   * Checks that the node has every committed entry on disk. Called at the end of a run, after all
+   * nodes have caught up.
+   */
   public void requireWhole(int slot) {
     if (!hasAll(slot)) {
       LogTermModel held = nodes[slot].durable().log();
-      throw fail("DURABILITY", slot, "holds " + held + " at the end, committed are " + committed);
+      throw fail(
+          "DURABILITY",
+          slot,
+          "ended with the durable log " + held + ", but the committed log is " + committed);
     }
   }
 

@@ -13,18 +13,21 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Each fresh read has its reason on the wire: a round behind it, a lease in hand, or a leader's
- * answer to a question, which has a round behind it in turn (thesis §6.4) unless the two are a
- * quorum.
+ * Checks that every up-to-date read is justified by a heartbeat round after the request, a valid
+ * lease, or a ReadIndex reply.
+ *
+ * <p>A ReadIndex reply needs its own heartbeat round (Raft thesis, section 6.4), unless the leader
+ * and the requester form a quorum in the same term. A node must never reuse a ReadIndex request
+ * number.
  */
 public final class ReadChecks implements SimulatedNetwork.Observer {
-  /** A question at the one who is asked. */
+  /** Identifies a ReadIndex request at the leader that received it. */
   private record Question(int leader, int asker, long number) {}
 
-  /** When it has come first, and what was committed then. */
+  /** The time and the commit index when a ReadIndex request first arrived. */
   private record Arrival(long at, long committed) {}
 
-  /** In which term it has left, and what was committed then. */
+  /** The sender's term and the commit index when a ReadIndex request was sent. */
   private record Departure(long term, long committed) {}
 
   private final Simulation simulation;
@@ -33,18 +36,18 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
   private final HeartbeatRoundTimes rounds = new HeartbeatRoundTimes();
   private final LeaseChecks leases;
 
-  /** By their numbers, the questions of each node, over all its lives. */
+  /** ReadIndex requests by sender and request number, across restarts. */
   private final Map<Integer, Map<Long, Departure>> asked = new HashMap<>();
 
   private final Map<Question, Arrival> arrivals = new HashMap<>();
 
-  /** When the newest round was sent that each peer has answered to each leader. */
+  /** Send time of the latest acknowledged heartbeat round, by leader and peer. */
   private final long[][] answeredRoundOf;
 
-  /** When each node has last heard the answer to a question. */
+  /** When each node last received a ReadIndex reply. */
   private final long[] answeredAt;
 
-  /** Until then each node may go by a number that nobody has said. */
+  /** Until when each node may be acting on a value from a corrupted message. */
   private final long[] misledUntil;
 
   public ReadChecks(
@@ -58,7 +61,7 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
     this.misledUntil = new long[nodes];
   }
 
-  /** That node has answered a read of that time. */
+  /** Checks that the node was entitled to serve a read requested at {@code askedAt}. */
   public void read(int slot, long askedAt, ReadMode mode) {
     if (mode instanceof ReadMode.Lease && !contact.isConfirmed(slot, askedAt)) {
       if (!leases.mayHaveHeld(slot, askedAt)
@@ -69,9 +72,9 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
         throw protocol.fail(
             "LEASE_IN_HAND",
             slot,
-            "answers a read of "
+            "served a read requested at "
                 + askedAt / 1e9
-                + " s without a round and without a quorum's promises");
+                + " s with neither a heartbeat round nor a lease");
       }
       simulation.marks().hit(ReadCoverage.READ_BY_LEASE);
     } else if (mode instanceof ReadMode.AnyMember && answeredAt[slot] >= askedAt) {
@@ -106,8 +109,7 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
   private void left(int asker, Message.ReadIndex ask) {
     Departure now = new Departure(ask.term(), protocol.commitIndex());
     if (asked.computeIfAbsent(asker, slot -> new HashMap<>()).put(ask.question(), now) != null) {
-      throw protocol.fail(
-          "QUESTION_IS_NEW", asker, "asks with a number that it has used before: " + ask);
+      throw protocol.fail("QUESTION_IS_NEW", asker, "reused a ReadIndex request number: " + ask);
     }
   }
 
@@ -122,7 +124,7 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
 
   private void requireRound(int leader, Arrival came, Message.ReadIndexReply reply) {
     if (misledUntil[leader] >= came.at()) {
-      return; // its number, or that of a round, was misheard
+      return; // The request number or a round number may have been corrupted.
     }
     if (reply.index() < came.committed()
         || !protocol.isQuorumWith(
@@ -130,13 +132,14 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
       throw protocol.fail(
           "QUESTION_CONFIRMED",
           leader,
-          "sends "
+          "sent "
               + reply
-              + " to a question of "
+              + " for a request received at "
               + came.at() / 1e9
-              + " s, when "
+              + " s with commit index "
               + came.committed()
-              + " was committed: its index is less, or no quorum has answered a round begun since");
+              + ": the read index is too low, or no quorum acknowledged a later heartbeat"
+              + " round");
     }
   }
 

@@ -7,14 +7,16 @@ import io.bowline.raft.testkit.simulation.Prng;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Draws the modes of a run's reads. In one seed of four all of them are linearizable. */
+/** Chooses random read modes for a run. In one run out of four, all reads are linearizable. */
 public final class ReadModeGenerator {
   private static final long MILLI = 1_000_000L;
 
   private final Prng random;
   private final boolean areMixed;
 
-  /** An embedder's own checks take each answer for fresh, whatever the clocks do. */
+  /**
+   * False for a user's service, whose own checks assume up-to-date reads even under clock faults.
+   */
   private final boolean mayBeStale;
 
   private BooleanSupplier hasLeases = () -> false;
@@ -25,22 +27,24 @@ public final class ReadModeGenerator {
     this.areMixed = random.nextInt(4) > 0;
   }
 
-  /** Says whether the group has leases: without them few ask for one. */
+  /**
+   * Sets how to find out whether leases are enabled. Without leases, lease reads are rarely chosen.
+   */
   public void leasesAre(BooleanSupplier on) {
     hasLeases = on;
   }
 
-  /** Whether the group has them now. */
+  /** Whether leases are currently enabled. */
   public boolean hasLeases() {
     return hasLeases.getAsBoolean();
   }
 
-  /** Whether it says that the group has no leases. */
+  /** Whether a read was rejected because leases are disabled. */
   public static boolean hasNoLeases(Refusal refusal) {
     return refusal instanceof Refusal.Invalid invalid && invalid.detail().contains("leaseBound");
   }
 
-  /** That one, or the nearest one that is never stale where none may be. */
+  /** Returns the mode, or the closest linearizable mode if stale reads are not allowed. */
   ReadMode allowed(ReadMode mode) {
     if (mayBeStale) {
       return mode;
@@ -48,7 +52,7 @@ public final class ReadModeGenerator {
     return mode.needsLeader() ? ReadMode.linearizable() : ReadMode.anyMember();
   }
 
-  /** The next one, behind the newest answer that anybody has got. */
+  /** Chooses the next mode, given the highest index acknowledged to any client. */
   ReadMode next(ReadMode.@Nullable AtLeast newest) {
     return allowed(draw(newest));
   }
@@ -67,7 +71,7 @@ public final class ReadModeGenerator {
         : new ReadMode.AtMostOld(random.logUniform(5 * MILLI, 3_000 * MILLI));
   }
 
-  /** Mostly that one; now and then an index that is still to come, or one of another founding. */
+  /** Usually returns {@code newest}; occasionally a future index or a different bootstrap ID. */
   private ReadMode near(ReadMode.AtLeast newest) {
     FoundingId here = newest.founding();
     return switch (random.nextInt(16)) {

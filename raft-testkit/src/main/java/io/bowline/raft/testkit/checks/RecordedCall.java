@@ -46,12 +46,12 @@ public final class RecordedCall<C> {
     return request;
   }
 
-  /** In which a query is asked. */
+  /** Returns the read mode, which applies only to queries. */
   public ReadMode mode() {
     return mode;
   }
 
-  /** Whether its answer is held to no order with other calls. */
+  /** Whether the reply is exempt from the linearizability check. */
   public boolean mayBeStale() {
     return mayBeStale;
   }
@@ -64,12 +64,12 @@ public final class RecordedCall<C> {
     return slot;
   }
 
-  /** Its call's position among all calls and returns. */
+  /** Returns the position of the invocation among all invocations and returns. */
   public long asked() {
     return asked;
   }
 
-  /** Its return's; 0 without one. */
+  /** Returns the position of the return among all invocations and returns, or 0 while pending. */
   public long answered() {
     return answered;
   }
@@ -82,19 +82,19 @@ public final class RecordedCall<C> {
     return request.value();
   }
 
-  /** It ends within so long, by the caller's clock; a machine that stands still has none. */
+  /** Sets the call's timeout. Time during which the caller's machine is paused does not count. */
   public void endsWithin(long nanos) {
     within = nanos;
   }
 
-  /** In calm it counts as that. */
+  /** Sets the category under which the call is measured in a fault-free phase. */
   public void isAsked(FaultFreeCallListener.Kind kind, FaultFreeCallListener.Caller caller) {
     if (inCalm != null) {
       inCalm.is(kind, caller);
     }
   }
 
-  /** The highest index that had been acknowledged, to anybody, before it was asked. */
+  /** Returns the highest index acknowledged to any client before this call started. */
   long acknowledgedBefore() {
     return acknowledgedBefore;
   }

@@ -12,19 +12,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks each answer by the index that it names: commands stand at their own, behind all that was
- * acknowledged, to anybody, before they were asked; a query is the state at its index, and that is
- * as new as its mode says.
+ * Checks linearizability using the log index in each reply. A command's index must exceed every
+ * index acknowledged before the command started. A query must return the state at its index, and
+ * that index must be as recent as its read mode requires.
  */
 final class ReplyOrderChecks<C, R> {
-  /** No lease lasts longer: it is shorter than its leader's election timeout. */
+  /** Upper bound on a lease, which is always shorter than the leader's election timeout. */
   static final long LONGEST_LEASE_NANOS = 2_000_000_000L;
 
   private final Simulation simulation;
   private final ReferenceLog<C, R> ghost;
   private final PauseTracker still;
 
-  /** The highest index that was acknowledged, from each time on. */
+  /** The highest acknowledged index, keyed by the time at which it was reached. */
   private final TreeMap<Long, Long> acknowledged = new TreeMap<>();
 
   private ReadMode.@Nullable AtLeast newest;
@@ -35,7 +35,9 @@ final class ReplyOrderChecks<C, R> {
     this.still = still;
   }
 
-  /** The highest index that was acknowledged, with its founding; null before the first answer. */
+  /**
+   * Returns the highest acknowledged index with its bootstrap ID, or null before the first reply.
+   */
   ReadMode.@Nullable AtLeast newest() {
     return newest;
   }
@@ -44,7 +46,7 @@ final class ReplyOrderChecks<C, R> {
     return newest == null ? 0 : newest.index();
   }
 
-  /** Whether a group with which nothing is wrong has what that mode waits for. */
+  /** Whether a healthy group can serve a read in this mode without further writes. */
   boolean canBeServed(ReadMode mode) {
     return !(mode instanceof ReadMode.AtLeast least)
         || (isHere(least) && least.index() <= acknowledged());
@@ -57,7 +59,12 @@ final class ReplyOrderChecks<C, R> {
   void require(RecordedCall<C> call, Outcome.Committed<R> done) {
     if (newest != null && !newest.founding().equals(done.founding())) {
       throw simulation.failure(
-          "ONE_FOUNDING", call + " is answered " + done + ", others by " + newest.founding());
+          "ONE_FOUNDING",
+          call
+              + " returned "
+              + done
+              + ", but earlier replies had bootstrap ID "
+              + newest.founding());
     }
     if (call.isQuery()) {
       requireQuery(call, done);
@@ -70,7 +77,7 @@ final class ReplyOrderChecks<C, R> {
     }
   }
 
-  /** What a refusal says of a mode is so. */
+  /** Checks that a refusal is consistent with the call's read mode. */
   void refused(RecordedCall<C> call, Refusal refusal) {
     ReadMode.AtLeast least = call.mode() instanceof ReadMode.AtLeast asked ? asked : null;
     boolean isFalse = false;
@@ -87,7 +94,7 @@ final class ReplyOrderChecks<C, R> {
         .marks()
         .hitIf(ReadModeGenerator.hasNoLeases(refusal), ReadCoverage.LEASE_READ_WITHOUT_LEASES);
     if (isFalse) {
-      throw simulation.failure("REFUSAL_IS_TRUE", call + " is refused with " + refusal);
+      throw simulation.failure("REFUSAL_IS_TRUE", call + " was wrongly rejected with " + refusal);
     }
   }
 
@@ -97,9 +104,9 @@ final class ReplyOrderChecks<C, R> {
       throw simulation.failure(
           "LINEARIZABLE",
           call
-              + " took effect at "
+              + " took effect at index "
               + done.index()
-              + ", "
+              + ", but index "
               + call.acknowledgedBefore()
               + " had been acknowledged before it");
     }
@@ -109,7 +116,8 @@ final class ReplyOrderChecks<C, R> {
     boolean isStale = done.index() < query.acknowledgedBefore();
     if (query.mode() instanceof ReadMode.AtLeast least) {
       if (done.index() < least.index() || !least.founding().equals(done.founding())) {
-        throw simulation.failure("READ_AT_LEAST", query + " was answered " + done);
+        throw simulation.failure(
+            "READ_AT_LEAST", query + " did not reach its minimum index: " + done);
       }
       simulation
           .marks()
@@ -125,9 +133,9 @@ final class ReplyOrderChecks<C, R> {
       throw simulation.failure(
           "LINEARIZABLE",
           query
-              + " was answered as of "
+              + " read index "
               + done.index()
-              + ", "
+              + ", but index "
               + query.acknowledgedBefore()
               + " had been acknowledged before it");
     }
@@ -135,9 +143,9 @@ final class ReplyOrderChecks<C, R> {
       throw simulation.failure(
           "LINEARIZABLE",
           query
-              + " was answered "
+              + " returned "
               + done
-              + ", which is not the state there: "
+              + ", which is not the state at that index: "
               + ghost.whyNot(done.index(), query.value()));
     }
   }
@@ -147,7 +155,10 @@ final class ReplyOrderChecks<C, R> {
         && still.mayHaveStoodSince(query.slot(), query.invoked - LONGEST_LEASE_NANOS);
   }
 
-  /** The age is counted by a node's clock, which may be 5 % slow. */
+  /**
+   * Checks a read with bounded staleness. The node measures age by its own clock, which may run 5%
+   * slow.
+   */
   private void requireYoung(RecordedCall<C> query, long ageNanos, long index) {
     long oldest = query.invoked - ageNanos - ageNanos / 16;
     Map.Entry<Long, Long> then = acknowledged.lowerEntry(oldest);
@@ -155,11 +166,11 @@ final class ReplyOrderChecks<C, R> {
       throw simulation.failure(
           "READ_AGE",
           query
-              + " was answered as of "
+              + " read index "
               + index
-              + ", "
+              + ", but index "
               + then.getValue()
-              + " was acknowledged at "
+              + " was already acknowledged at "
               + then.getKey());
     }
   }

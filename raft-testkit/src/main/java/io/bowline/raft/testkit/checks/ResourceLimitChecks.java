@@ -10,14 +10,14 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.ArrayDeque;
 
 /**
- * Checks that a configured bound is one, as far as it can be seen from outside, and no queue grows
- * for long: proposals that are not committed, frames in memory, timers, and what waits for a stage.
+ * Checks that a node stays within its limits on uncommitted bytes, cached entries and timers, and
+ * that no stage's queue stays long. A single batch may exceed a byte limit.
  */
 public final class ResourceLimitChecks {
-  /** A node's stages, disk and transport have a few timers each, whatever it is asked. */
+  /** A node's stages, disk and transport need only a few timers each, regardless of load. */
   static final int MOST_TIMERS = 24;
 
-  /** So little may wait for ever; more must have been less within the time below. */
+  /** A queue may exceed this length for at most {@link #PATIENCE_NANOS}. */
   static final int SHORT_QUEUE = 64;
 
   static final long PATIENCE_NANOS = 30_000_000_000L;
@@ -46,17 +46,23 @@ public final class ResourceLimitChecks {
 
   // Proposals that are not committed.
 
-  /** It leads, and writes entries of its own term. */
+  /** Checks the limit on uncommitted bytes when a leader appends a batch. */
   void appended(int leader, EntryBatch batch, long committed) {
     committed(leader, committed);
     if (isOwn(batch)) {
-      return; // nobody has asked for it, so it waits beside what may
+      return; // No-op and membership entries do not count against the limit.
     }
     long bytes = batch.byteLength();
     long before = uncommittedBytes[leader];
     if (before > 0 && before + bytes > settings[leader].maxUncommittedBytes()) {
       throw fail(
-          "UNCOMMITTED_BOUND", leader, "appends " + bytes + " bytes, " + before + " are waiting");
+          "UNCOMMITTED_BOUND",
+          leader,
+          "exceeded its limit by appending "
+              + bytes
+              + " bytes with "
+              + before
+              + " bytes uncommitted");
     }
     boolean wide = bytes > settings[leader].maxInflightBytes();
     simulation.marks().hitIf(wide, ReplicationCoverage.WINDOW_SMALLER_THAN_BATCH);
@@ -80,7 +86,7 @@ public final class ResourceLimitChecks {
     }
   }
 
-  /** It leads no longer, or is another process. */
+  /** Resets the node's uncommitted bytes after a leadership change or restart. */
   void leadsNoLonger(int slot) {
     uncommitted[slot].clear();
     uncommittedBytes[slot] = 0;
@@ -89,18 +95,24 @@ public final class ResourceLimitChecks {
   // Memory, timers, queues.
 
   /**
-   * It has applied all that it holds, so all of it is durable: so many bytes of frames are kept.
+   * Checks the tail cache size of a node whose entries are all applied, and therefore durable.
    *
-   * @param largest of the batches that it was given
+   * @param largest bytes of the largest batch that the node has written
    */
   void cached(int slot, long bytes, long largest) {
     if (bytes > Math.max(settings[slot].tailCacheBytes(), largest)) {
       throw fail(
-          "TAIL_BOUND", slot, "keeps " + bytes + " bytes, one batch has " + largest + " at most");
+          "TAIL_BOUND",
+          slot,
+          "caches "
+              + bytes
+              + " bytes, more than its limit and its largest batch of "
+              + largest
+              + " bytes");
     }
   }
 
-  /** A look at a living process, now and then. */
+  /** Checks the timer count and queue length of a running process. Called periodically. */
   public void census(int slot, int timers, int waiting, boolean isPaused) {
     if (timers > MOST_TIMERS) {
       throw fail("TIMERS_BOUND", slot, "has " + timers + " timers");
@@ -108,7 +120,10 @@ public final class ResourceLimitChecks {
     if (isPaused || waiting <= SHORT_QUEUE) {
       drainedAt[slot] = simulation.now();
     } else if (simulation.now() - drainedAt[slot] > PATIENCE_NANOS) {
-      throw fail("QUEUE_BOUND", slot, "has " + waiting + " tasks waiting, and had for 30 s");
+      throw fail(
+          "QUEUE_BOUND",
+          slot,
+          "has " + waiting + " queued tasks, and the queue has not drained for 30 s");
     }
   }
 }

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Where the logs of all nodes begin, and which snapshots stand before them. */
+/** Tracks where each node's log starts and which snapshots the node retains. */
 public final class RetainedLogTracker {
   private final long[] logBegins;
   private final List<Supplier<List<EntryId>>> snapshots = new ArrayList<>();
@@ -25,12 +25,14 @@ public final class RetainedLogTracker {
     logBegins[slot] = behind;
   }
 
-  /** The index before the first entry that the node there has kept. */
+  /** Returns the index just before the node's first retained entry. */
   public long logBegins(int slot) {
     return logBegins[slot];
   }
 
-  /** Whether the node there has a snapshot of that index: it is durable before anybody knows it. */
+  /**
+   * Whether the node has a snapshot at the index. A snapshot is durable before it becomes visible.
+   */
   boolean isSnapshot(int slot, long index) {
     return snapshots.get(slot).get().stream().anyMatch(last -> last.index() == index);
   }

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.checks;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.simulation.Simulation;
 
-/** The role of each node, as its messages show it; tells an observer of each change. */
+/** Infers each node's role from its messages and reports changes to the run's observer. */
 final class RoleChangeDetector {
   private final Simulation simulation;
   private final String[] roles;
@@ -29,7 +29,7 @@ final class RoleChangeDetector {
     }
   }
 
-  /** A message says in which term its sender is, and often as what. */
+  /** Infers the sender's term and role from a message, where possible. */
   void sent(int from, Message message) {
     if (message instanceof Message.RequestVote) {
       is(from, "CANDIDATE", message.term());

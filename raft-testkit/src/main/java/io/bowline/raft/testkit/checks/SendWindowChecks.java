@@ -12,11 +12,11 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that the unanswered entries from a leader to one peer are bounded, in bytes and in
- * messages, as far as it can be seen on the wire (I16).
+ * Checks that the unacknowledged entries from a leader to each peer stay within the configured byte
+ * and message limits (I16).
  */
 public final class SendWindowChecks implements SimulatedNetwork.Observer {
-  /** From one leader to one peer, in one replication. */
+  /** The in-flight messages of one replication stream. */
   private static final class Window {
     /** Last index and bytes of each message. */
     private final ArrayDeque<long[]> sent = new ArrayDeque<>();
@@ -25,7 +25,7 @@ public final class SendWindowChecks implements SimulatedNetwork.Observer {
     private int replication;
     private long bytes;
 
-    /** The highest index that an answer has matched; the leader may still have to take it. */
+    /** The highest match index delivered to the leader, which may not have processed it yet. */
     private long matched;
 
     void clear() {
@@ -71,11 +71,11 @@ public final class SendWindowChecks implements SimulatedNetwork.Observer {
         && newest[1] > 0
         && append.prev().index() == newest[0]) {
       simulation.marks().hit(ReplicationCoverage.WINDOW_DOUBTED);
-      return; // it asks whether the window has arrived, which stays on its way
+      return; // This probe only asks whether the window arrived; the entries stay in flight.
     }
     boolean again = newest != null && append.prev().index() < newest[0];
-    boolean probed = newest != null && newest[1] == 0; // nothing follows a probe that waits
-    if (another || again || probed || entries.isEmpty()) { // what was in flight counts as lost
+    boolean probed = newest != null && newest[1] == 0; // a probe is the only message in its window
+    if (another || again || probed || entries.isEmpty()) { // the leader considers the window lost
       window.clear();
     }
     if (another) {

@@ -7,9 +7,9 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that nobody touches entries after they were handed to the transport: entries are hashed
- * when they are sent and again when as many others were, for a transport may write them that late.
- * In one run of sixteen.
+ * Checks that entries are not modified after being passed to the transport, which may write them
+ * later. Each batch is hashed when sent and again 64 batches later. Enabled in one run out of
+ * sixteen.
  */
 public final class SentBufferChecks implements SimulatedNetwork.Observer {
   static final int HELD = 64;
@@ -23,7 +23,7 @@ public final class SentBufferChecks implements SimulatedNetwork.Observer {
     this.simulation = simulation;
   }
 
-  /** Whether this run has one. */
+  /** Whether this check is enabled for the run. */
   public static boolean isOnIn(Simulation simulation) {
     return simulation.random("sent buffers").nextInt(16) == 0;
   }

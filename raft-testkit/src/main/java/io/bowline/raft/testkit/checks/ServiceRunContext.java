@@ -22,7 +22,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** An application in one run: what all nodes and clients share of it, and what is known of it. */
+/**
+ * The state that all nodes and clients of one service share during a run: the command codec, the
+ * reference log, the call history and the state machines.
+ */
 public final class ServiceRunContext<C, R> {
   private final Simulation simulation;
   private final GroupId group;
@@ -37,7 +40,6 @@ public final class ServiceRunContext<C, R> {
 
   private @Nullable ReadChecks reads;
 
-  /** The service of that group. */
   public ServiceRunContext(Simulation simulation, Served<C, R> application, GroupId group) {
     this.group = group;
     this.simulation = simulation;
@@ -116,7 +118,7 @@ public final class ServiceRunContext<C, R> {
     simulation.marks().hitIf(!(application instanceof Ledger), call);
   }
 
-  /** All calls of clients, as they know them. */
+  /** Returns all calls as their clients saw them. */
   public List<ClientCall<C, R>> calls() {
     List<ClientCall<C, R>> calls = new ArrayList<>();
     for (RecordedCall<C> call : history.calls()) {
@@ -125,18 +127,19 @@ public final class ServiceRunContext<C, R> {
     return calls;
   }
 
-  /** The state machines of the nodes in those slots, which serve. */
+  /** Returns the state machines in the given slots, whose nodes must have started. */
   public List<Replica<C, R>> replicas(List<Integer> slots) {
     List<Replica<C, R>> serving = new ArrayList<>();
     for (int slot : slots) {
-      serving.add(Objects.requireNonNull(replicas.get(slot), "a node that serves has one"));
+      serving.add(
+          Objects.requireNonNull(replicas.get(slot), "a running node must have a state machine"));
     }
     return serving;
   }
 
   /**
-   * Searches the history that clients saw for an order that explains it; knows nothing of indexes
-   * but as hints what to try first.
+   * Checks that the client history is linearizable, if the service has a model. Log indexes serve
+   * only as search hints.
    */
   public void checkHistory() {
     Model<?, Request<C>, R> model = application.model();
@@ -145,12 +148,12 @@ public final class ServiceRunContext<C, R> {
     }
   }
 
-  /** For the group whose messages are looked at. */
+  /** Enables read checks. Used for the group whose messages are observed. */
   public void readsAreConfirmedBy(ReadChecks seen) {
     reads = seen;
   }
 
-  /** The node in that slot has answered a read that it was asked at that time. */
+  /** Reports that the node served a read requested at {@code askedAt}. */
   public void read(int slot, long askedAt, ReadMode mode) {
     if (reads != null) {
       reads.read(slot, askedAt, mode);

@@ -5,9 +5,12 @@ import io.bowline.raft.testkit.checks.model.SessionModel;
 import io.bowline.raft.testkit.simulation.LongTable;
 import org.jspecify.annotations.Nullable;
 
-/** The sessions that nodes keep: the same on all at each index, and as the log makes them. */
+/**
+ * Checks that at each applied index all nodes have the same session table, and that it matches the
+ * {@link SessionModel}.
+ */
 final class SessionTableChecks {
-  /** A gauge has 52 bits, which a double holds. */
+  /** The gauge reports only the top 52 bits of the hash, so that a double holds it exactly. */
   private static final int BITS_LEFT = 12;
 
   private final ProtocolChecks protocol;
@@ -22,18 +25,22 @@ final class SessionTableChecks {
     model = held;
   }
 
-  /** That node has applied so far, and keeps what has that hash. */
+  /** Checks the hash of a node's session table at an applied index. */
   void kept(int slot, long index, long hash) {
     long known = hashes.putIfAbsent(index, hash + 1);
     if (known != 0 && known != hash + 1) {
       throw protocol.fail(
-          "SESSIONS_EQUAL", slot, "keeps other sessions than another node at " + index);
+          "SESSIONS_EQUAL",
+          slot,
+          "has a session table that differs from another node's at index " + index);
     }
     protocol.marks().hitIf(known != 0, LogCoverage.SESSIONS_COMPARED);
     SessionModel held = known == 0 ? model : null;
     if (held != null && held.hashAt(index, protocol.committed()) >>> BITS_LEFT != hash) {
       throw protocol.fail(
-          "SESSIONS_MODEL", slot, "keeps other sessions at " + index + " than its log makes");
+          "SESSIONS_MODEL",
+          slot,
+          "has a session table that differs from the reference model at index " + index);
     }
   }
 }

@@ -15,9 +15,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Checks the snapshots of one node. The checks know each log from its first entry on, also where
- * the node has only the end of it: what went stood for something committed, and is known from
- * there.
+ * Checks that a node discards log entries only if they are committed and covered by a durable
+ * snapshot. The checkers model each log from index 1, so this class fills in a compacted prefix
+ * from the committed log.
  */
 final class SnapshotChecks {
   private final ProtocolChecks protocol;
@@ -32,14 +32,14 @@ final class SnapshotChecks {
     this.marks = protocol.marks();
   }
 
-  /** That log, and what stood before its first entry. */
+  /** Returns the log with its compacted prefix filled in. */
   LogTermModel whole(LogShape found) {
     LogTermModel whole = upTo(found.before());
     whole.append(found.runs());
     return whole;
   }
 
-  /** Only what is committed may be gone from a log. */
+  /** Returns the committed log up to the entry. Fails if the entry is not committed. */
   LogTermModel upTo(EntryId last) {
     LogTermModel runs = new LogTermModel();
     if (last.index() > 0) {
@@ -47,14 +47,14 @@ final class SnapshotChecks {
         throw protocol.fail(
             "SNAPSHOT_IS_COMMITTED",
             slot,
-            "has a snapshot of " + last + ", committed are " + protocol.committed());
+            "has a snapshot at " + last + ", but the committed log is " + protocol.committed());
       }
       runs.extendFrom(protocol.committed(), last.index());
     }
     return runs;
   }
 
-  /** A start has read that: what the log lacks some snapshot has. */
+  /** Checks after recovery that a snapshot covers the compacted prefix of the log. */
   void opened(RaftStorage storage) {
     long before = storage.log().before().index();
     marks.hitIf(before > 0, SnapshotCoverage.RECOVERED_COMPACTED);
@@ -70,7 +70,10 @@ final class SnapshotChecks {
       throw protocol.fail(
           "SNAPSHOT_JOINS_LOG",
           slot,
-          "has a log that begins behind " + before + ", and snapshots of " + kept);
+          "has a gap between its snapshots "
+              + kept
+              + " and its log, which starts after index "
+              + before);
     }
   }
 
@@ -79,7 +82,10 @@ final class SnapshotChecks {
     return snapshots == null ? List.of() : snapshots.kept();
   }
 
-  /** The log reaches back to the older one of those that are kept (durability F7). */
+  /**
+   * Compacts the log and checks that it still reaches back to the oldest retained snapshot
+   * (durability F7).
+   */
   void compacts(RaftStorage storage, long upTo) {
     long before = storage.beginsBehind();
     storage.compact(upTo);
@@ -90,30 +96,39 @@ final class SnapshotChecks {
     long oldest = kept.isEmpty() ? 0 : kept.get(kept.size() - 1).index();
     if (now > before && now > oldest) {
       throw protocol.fail(
-          "LOG_REACHES_BACK", slot, "compacts its log to " + now + ", snapshots are " + kept);
+          "LOG_REACHES_BACK",
+          slot,
+          "compacted its log to index " + now + ", past the oldest of its snapshots " + kept);
     }
   }
 
-  /** An install drops a whole log: only one that does not hold what the snapshot stands for. */
+  /**
+   * Checks that installing a snapshot discards the log only if the log lacks the snapshot's last
+   * entry.
+   */
   LogTermModel installs(SnapshotMeta snapshot, LogTermModel log) {
     EntryId last = snapshot.last();
     if (log.holds(last.index(), last.term())) {
       throw protocol.fail(
-          "SUFFIX_STAYS", slot, "drops " + log + " for a snapshot of " + last + ", which it holds");
+          "SUFFIX_STAYS",
+          slot,
+          "discarded log " + log + " although it contains the snapshot's last entry " + last);
     }
     requireDurable();
     marks.hit(SnapshotCoverage.SNAPSHOT_INSTALLED);
     return upTo(last);
   }
 
-  /** durability F7: a power cut takes nothing of a snapshot that has its name. */
+  /**
+   * Checks that every snapshot file with its final name would survive a power cut (durability F7).
+   */
   private void requireDurable() {
     Path directory = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
     for (String name : disk.list(directory)) {
       SimulatedFile file = disk.named(directory.resolve(name));
       if (name.endsWith(".snapshot") && file != null && !file.isOnDisk(0, file.size())) {
         throw protocol.fail(
-            "SNAPSHOT_IS_DURABLE", slot, "drops its log, and " + name + " is not on its disk");
+            "SNAPSHOT_IS_DURABLE", slot, "discarded its log before " + name + " was durable");
       }
     }
   }

@@ -4,16 +4,16 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Arrays;
 
 /**
- * Nobody is refused again and again while others are served: what is wrong explains that only as
- * long as it lasts, and for a while behind it. Reads and commands are told apart.
+ * Checks that no caller is rejected repeatedly while others are served. A fault excuses rejections
+ * while it lasts and for a short time afterwards. Queries and commands are tracked separately.
  */
 public final class StarvationChecks {
   private static final int LEAST = 3;
 
-  /** Nobody was served for so long: then something is wrong with all. */
+  /** If no other caller is served for this long, the group is unavailable rather than unfair. */
   private static final long PAUSE_NANOS = 1_000_000_000L;
 
-  /** To find out who leads, and to rest after a refusal. */
+  /** Time allowed for finding the leader and backing off after a rejection. */
   private static final long SETTLES_NANOS = 2_000_000_000L;
 
   private static final int ATTEMPTS = 8;
@@ -23,9 +23,9 @@ public final class StarvationChecks {
   private final Streak[] streaks;
 
   /**
-   * Of so many callers.
+   * Creates the checker.
    *
-   * @param attemptNanos for how long each of them waits before it asks somebody else
+   * @param attemptNanos per caller, how long it waits before trying another node
    */
   public StarvationChecks(Simulation simulation, long[] attemptNanos) {
     this.simulation = simulation;
@@ -34,7 +34,7 @@ public final class StarvationChecks {
     Arrays.setAll(streaks, any -> new Streak());
   }
 
-  /** The refusals of one kind that one caller got since then, while others were served. */
+  /** Consecutive rejections of one caller's queries or commands while others were served. */
   private static final class Streak {
     private long since;
     private long othersAt;
@@ -50,13 +50,13 @@ public final class StarvationChecks {
     return streaks[2 * caller + (query ? 1 : 0)];
   }
 
-  /** Something is wrong now that may keep that caller from being served. */
+  /** Resets the caller's streaks because a current fault may prevent it from being served. */
   public void explained(int caller) {
     streak(caller, false).begins(simulation.now());
     streak(caller, true).begins(simulation.now());
   }
 
-  /** That caller was served. */
+  /** Records a successful call. */
   public void served(int caller, boolean query, long askedAt) {
     long now = simulation.now();
     streak(caller, query).begins(now);
@@ -72,7 +72,7 @@ public final class StarvationChecks {
     }
   }
 
-  /** That caller was refused, or not answered. */
+  /** Records a rejected or unanswered call, and fails if the caller has starved for too long. */
   public void refused(int caller, boolean query, long askedAt) {
     long now = simulation.now();
     Streak streak = streak(caller, query);
@@ -86,8 +86,8 @@ public final class StarvationChecks {
           "REFUSED_TOO_LONG",
           ("machine " + caller + " was refused " + streak.refused)
               + (query ? " queries" : " commands")
-              + (" in a row for " + (now - streak.since) / 1e9 + " s of " + most / 1e9)
-              + " s, while others were served");
+              + (" in a row for " + (now - streak.since) / 1e9 + " s (limit " + most / 1e9)
+              + " s), while others were served");
     }
   }
 }

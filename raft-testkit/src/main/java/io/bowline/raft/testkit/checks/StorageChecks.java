@@ -29,15 +29,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks every call of one node to its storage, over all its lives: log matching, the guard of
- * truncations, one completion for each write in their order, and at each start what was recovered
- * against what the disk must have given.
+ * Checks one node's storage calls, across restarts.
+ *
+ * <p>Nothing is written before bootstrap completes. The term never decreases, a vote never changes,
+ * and the term is durable before its entries are written (durability O2). Entries are written once
+ * and without gaps, and commit hints cover only durable entries (durability O5). Each restart must
+ * recover a state that the {@link DurableStateModel} allows.
  */
 public final class StorageChecks {
-  /** Stages are late by less. */
+  /** Upper bound on the delay of a hand-off between stages. */
   private static final long HAND_OFF_NANOS = 500_000_000L;
 
-  /** No run has so many elections; who says more than 2^32 above one's own term is not believed. */
+  /** No run reaches this term, because nodes ignore terms more than 2^32 above their own. */
   private static final long MOST_TERM = 1L << 33;
 
   private final Simulation simulation;
@@ -76,12 +79,12 @@ public final class StorageChecks {
     durable.looksOn();
   }
 
-  /** {@code disk(n)}. */
+  /** Returns the state that the node would recover after a power cut. */
   public DurableStateModel durable() {
     return durable;
   }
 
-  /** All that the node has asked to be written. */
+  /** Returns the log as submitted to storage, including entries that are not yet durable. */
   public LogTermModel log() {
     return log;
   }
@@ -91,47 +94,47 @@ public final class StorageChecks {
     return durable.isDown();
   }
 
-  /** Whether a write or a force has failed in this life: no promise may leave any more. */
+  /**
+   * Whether a write or fsync has failed since the last start, after which the node must stop
+   * sending.
+   */
   boolean hasFailed() {
     return failed;
   }
 
-  /** What its log notes beside its entries. */
   public LogHintChecks hints() {
     return hints;
   }
 
-  /** How often it was started, by the world's count. */
   public BootCounterChecks starts() {
     return starts;
   }
 
-  /** Which directory this is; {@code null} before the first start. */
+  /** Returns the replica's incarnation, or {@code null} before the first start. */
   @Nullable Incarnation incarnation() {
     return identity == null ? null : identity.incarnation();
   }
 
-  /** This life, as its identity says; {@code null} before the first one. */
+  /** Returns the current boot ID, or {@code null} before the first start. */
   @Nullable StartPair start() {
     return identity == null ? null : identity.current();
   }
 
-  /** Whether its directory was started so before, or is now. */
+  /** Whether the boot ID is the replica's current one or in its boot history. */
   boolean holds(StartPair start) {
     return identity != null && identity.holds(start);
   }
 
-  /** The membership in force by its log; {@code null} before the group is founded. */
+  /** Returns the latest membership in the node's log, or {@code null} before bootstrap. */
   public @Nullable Membership effective() {
     return protocol.members().inForce(log, log.last());
   }
 
-  /** The writes of this node. */
   WriteOrderChecks writes() {
     return writes;
   }
 
-  // Lives.
+  // Crashes and restarts.
 
   public void crashed(boolean lossy) {
     durable.crashed(lossy);
@@ -168,8 +171,8 @@ public final class StorageChecks {
   }
 
   /**
-   * What a start would read now from the disk alone must be what this one has read (durability
-   * D-h).
+   * Checks that the recovered state is durable, by recovering it again without the page cache
+   * (durability D-h).
    */
   public void requireDurableRecovery(Path directory, StorageOptions options) {
     try {
@@ -180,17 +183,17 @@ public final class StorageChecks {
           || !durable.mayBeRead(twin.ballot())) {
         throw fail(
             "RECOVERED_IS_DURABLE",
-            "read "
+            "recovered "
                 + durable.log()
                 + " and "
                 + durable.ballot()
-                + ", the disk holds "
+                + ", but the disk holds "
                 + twin.log().runs()
                 + " and "
                 + twin.ballot());
       }
     } catch (StorageException e) {
-      throw fail("RECOVERED_IS_DURABLE", "what was read does not stand on the disk: " + e);
+      throw fail("RECOVERED_IS_DURABLE", "recovery fails without the page cache: " + e);
     }
   }
 
@@ -200,7 +203,7 @@ public final class StorageChecks {
 
   // Memory.
 
-  /** So many bytes were in memory when it had applied so far. */
+  /** Records the tail cache size at the given applied index. */
   void cached(long index, long bytes) {
     hints.applied(index);
     cachedAt = simulation.now();
@@ -208,17 +211,20 @@ public final class StorageChecks {
     cachedBytes = bytes;
   }
 
-  /** The largest batch that this life was given to write. */
+  /** Returns the bytes of the largest batch written since the last start. */
   public long largestBatch() {
     return largestBatch;
   }
 
-  /** What was in memory when it last said so. */
+  /** Returns the most recently reported tail cache size. */
   long cachedBytes() {
     return cachedBytes;
   }
 
-  /** If all that it held then was durable, and nothing was on its way here: it was little. */
+  /**
+   * Checks the last reported tail cache size, provided that all entries were durable and no write
+   * was queued at that time.
+   */
   public void census() {
     long quiet = simulation.now() - HAND_OFF_NANOS;
     boolean rested = !writes.isBusy() && !syncing && appendedAt < cachedAt && cachedAt < quiet;
@@ -229,7 +235,7 @@ public final class StorageChecks {
 
   // Writes.
 
-  /** A call that writes a file of its own, beside ballot and log. */
+  /** A write to a metadata file other than the log and the term-and-vote file. */
   interface Aside {
     void write() throws StorageException;
   }
@@ -243,41 +249,46 @@ public final class StorageChecks {
     }
   }
 
-  /** Its founding is that now, durably. */
+  /** Records a bootstrap state that has become durable. */
   void founded(Founding next) {
     protocol.wrote(slot, next);
   }
 
-  /** That start of a peer's directory is durable here. */
+  /** Records that a peer's boot ID has become durable. */
   void remembers(Incarnation directory, StartPair start) {
     protocol.starts().remembers(slot, directory, start);
   }
 
-  /** It is told that it is a copy: only then may it be. */
+  /**
+   * Checks that a replica is fenced as a restored copy only if its disk was really replaced or
+   * corrupted.
+   */
   void fenced() {
     marks.hit(LogCoverage.COPY_FENCED);
     if (!protocol.isSpoilt(slot)) {
-      throw fail("COPY_FENCED", "is fenced, and its disk is the one that it always had");
+      throw fail("COPY_FENCED", "was fenced as a restored copy, but its disk was never replaced");
     }
   }
 
   private void requireFounded(String what) {
     if (!protocol.foundings().isComplete(slot)) {
-      throw fail("FOUNDED_FIRST", "writes " + what + " before its founding is complete");
+      throw fail("FOUNDED_FIRST", "wrote " + what + " before completing bootstrap");
     }
   }
 
   Completion savesBallot(Ballot ballot, Completion done) {
-    requireFounded("a ballot");
+    requireFounded("its term and vote");
     if (ballot.term() > MOST_TERM) {
-      throw fail("TERM_BURNT", "enters a term that nobody has reached: " + ballot);
+      throw fail("TERM_BURNT", "entered an impossibly high term: " + ballot);
     }
     Ballot before = durable.ballot();
     if (ballot.term() < before.term()
         || (ballot.term() == before.term()
             && before.votedFor() != null
             && !before.votedFor().equals(ballot.votedFor()))) {
-      throw fail("MONOTONIC_BALLOT", ballot + " is written over " + before);
+      throw fail(
+          "MONOTONIC_BALLOT",
+          "lowered its term or changed its vote, from " + before + " to " + ballot);
     }
     marks.hitIf(ballot.votedFor() == null, LogCoverage.BALLOT_WITHOUT_VOTE);
     boolean entered = ballot.term() == before.term() && before.votedFor() == null;
@@ -290,7 +301,7 @@ public final class StorageChecks {
     if (commitIndex > durable.log().last()) {
       throw fail(
           "HINTS_ARE_DURABLE",
-          "commit position " + commitIndex + " is above what is durable, " + durable.log());
+          "commit hint " + commitIndex + " is beyond the durable log " + durable.log());
     }
     hints.notes(commitIndex, durable.log().last());
     requireFounded("entries");
@@ -305,11 +316,11 @@ public final class StorageChecks {
   }
 
   void compacts(RaftStorage storage, long upTo) {
-    durable.log(); // what it knows of files that go
+    durable.log(); // update the model before compaction deletes files
     snapshots.compacts(storage, upTo);
   }
 
-  /** The whole log goes, and begins anew behind that snapshot. */
+  /** Checks a snapshot installation that discards the entire log. */
   Completion installs(SnapshotMeta snapshot, Completion done) {
     log = snapshots.installs(snapshot, log);
     memberships.installed(snapshot.membership());
@@ -322,7 +333,7 @@ public final class StorageChecks {
     syncing = true;
     return failure -> {
       syncing = false;
-      appendedAt = simulation.now(); // what has waited behind it comes now
+      appendedAt = simulation.now(); // appends queued during the sync start now
       marks.hitIf(failure != null, LogCoverage.SYNC_FAILED);
       ended(done).completed(failure);
     };
@@ -333,8 +344,8 @@ public final class StorageChecks {
   }
 
   /**
-   * The one in which it writes, as its ballot says: the entries may be older, and an earlier
-   * leader's own ones may come back to it from a later leader (§5.4.2).
+   * Returns the node's durable term. Written entries do not reveal it: they may be older, and a
+   * former leader may get its own entries back from a later leader (Raft paper, section 5.4.2).
    */
   long term() {
     return durable.ballot().term();
@@ -342,14 +353,16 @@ public final class StorageChecks {
 
   private void requireBallotFirst(EntryId last) {
     if (last.term() > durable.ballot().term()) {
-      throw fail("BALLOT_FIRST", "writes " + last + ", its disk says " + durable.ballot());
+      throw fail(
+          "BALLOT_FIRST",
+          "wrote entry " + last + ", but its durable term and vote are " + durable.ballot());
     }
   }
 
   private void appends(EntryBatch batch) {
     long first = batch.firstIndex();
     if (first > log.last() + 1) {
-      throw fail("LOG_WITHOUT_GAP", first + " is written behind " + log);
+      throw fail("LOG_WITHOUT_GAP", "writing index " + first + " leaves a gap after " + log);
     }
     if (first <= log.last()) {
       protocol.truncates(slot, first, log, batch);
@@ -383,7 +396,7 @@ public final class StorageChecks {
     }
   }
 
-  /** Notes how it ended, before the node hears of it. */
+  /** Wraps a completion to record the write's result before the node sees it. */
   private Completion ended(Completion done) {
     return failure -> {
       failed |= failure != null;

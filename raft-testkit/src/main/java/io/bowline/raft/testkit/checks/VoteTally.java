@@ -16,18 +16,17 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Votes by the one who counts them (identity 13): a grant counts when it reaches a node that asks
- * in that term and whose membership, as its entries and the founding record say, names that very
- * directory. Each voter, as it is named, counts for one candidate a term, and who leads was made so
- * by a majority of them.
+ * Checks that each replica's vote counts for at most one candidate per term, and that every leader
+ * was elected by a quorum. A vote counts when it reaches a candidate that is campaigning in that
+ * term and whose membership contains the voter's incarnation (identity 13).
  */
 final class VoteTally {
-  /** The grants of one term. */
+  /** The votes of one term. */
   private static final class Term {
-    /** Which directory has granted: by voter and candidate. */
+    /** The incarnation that granted the vote, by voter and candidate. */
     final @Nullable Incarnation[][] sent;
 
-    /** Whether that grant counts. */
+    /** Whether the vote counts, by voter and candidate. */
     final boolean[][] counted;
 
     Term(int nodes) {
@@ -55,13 +54,16 @@ final class VoteTally {
     return terms.computeIfAbsent(number, t -> new Term(nodes));
   }
 
-  /** It asks for votes: its own one counts, once its ballot is durable as its request needs it. */
+  /**
+   * Records a campaign and counts the candidate's own vote, which is durable before it requests
+   * others.
+   */
   void asks(int candidate, long number) {
     asking[candidate] = number;
     counts(candidate, candidate, number, protocol.node(candidate).incarnation());
   }
 
-  /** Whether it is the only voter by its log: then it asks nobody, and leads by its own vote. */
+  /** Whether the node is the only voter in its membership, and so wins without requesting votes. */
   boolean isAlone(int slot) {
     Membership effective = protocol.node(slot).effective();
     Peer own = protocol.foundings().directory(slot);
@@ -74,7 +76,7 @@ final class VoteTally {
     term(number).sent[voter][candidate] = protocol.node(voter).incarnation();
   }
 
-  /** A grant has arrived. */
+  /** Records that a granted vote has reached the candidate. */
   void heard(int voter, int candidate, long number) {
     Incarnation directory = term(number).sent[voter][candidate];
     if (asking[candidate] == number && directory != null) {
@@ -94,8 +96,9 @@ final class VoteTally {
       if (twice && Objects.equals(votes.sent[voter][other], directory)) {
         throw simulation.failure(
             "ONE_VOTE_COUNTED",
-            Names.id(voter)
-                + " counts for "
+            "the vote of "
+                + Names.id(voter)
+                + " counts for both "
                 + Names.id(other)
                 + " and "
                 + Names.id(candidate)
@@ -106,12 +109,12 @@ final class VoteTally {
   }
 
   /**
-   * Whether the membership in the candidate's log counts that directory for that voter. Looked up
-   * here: the core's own look may be what is wrong.
+   * Whether the candidate's membership contains this incarnation of the voter. Avoids the core's
+   * own lookup, which is under test.
    */
   private boolean isNamed(int voter, int candidate, @Nullable Incarnation directory) {
     Membership effective = protocol.node(candidate).effective();
-    if (effective == null) { // nobody is complete, and nobody may vote: that is another check's
+    if (effective == null) { // Another check detects votes before bootstrap.
       return true;
     }
     return effective.members().stream()
@@ -119,7 +122,10 @@ final class VoteTally {
         .anyMatch(member -> directory != null && directory.equals(member.incarnation()));
   }
 
-  /** It leads that term: a majority of the voters counts for it, of both sides if there are two. */
+  /**
+   * Checks that the leader has a majority of votes, in both voter sets if the configuration is
+   * joint.
+   */
   void requireQuorum(int slot, long number) {
     if (isAlone(slot)) {
       asks(slot, number);
@@ -140,8 +146,14 @@ final class VoteTally {
               .toList();
       throw simulation.failure(
           "ELECTED_BY_QUORUM",
-          Names.id(slot) + " leads " + number + " by " + voters + " of " + effective);
+          Names.id(slot)
+              + " became leader of term "
+              + number
+              + " with votes from "
+              + voters
+              + ", which are not a quorum of "
+              + effective);
     }
-    terms.headMap(number - 64, false).clear(); // nobody asks in them any more
+    terms.headMap(number - 64, false).clear(); // no node still campaigns in such old terms
   }
 }

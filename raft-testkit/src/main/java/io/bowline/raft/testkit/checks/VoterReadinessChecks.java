@@ -14,12 +14,12 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Unless it is forced, a change of the voters leads to a group that serves (thesis §4.2.1): who is
- * promoted has caught up, and a majority of the new voters has answered lately. When the leader has
- * decided is not seen, only that it was not before it was asked.
+ * Checks that an unforced voter change keeps the group available (Raft thesis, section 4.2.1):
+ * promoted learners have caught up, and a majority of the new voters has replied recently. The
+ * leader's decision is not observable, so the request time serves as a lower bound for it.
  */
 final class VoterReadinessChecks {
-  /** Late turns, and answers that wait for them. */
+  /** Allowance for scheduling delay and the replies that it holds up. */
   private static final long LATE_NANOS = 300_000_000L;
 
   private final Simulation simulation;
@@ -45,12 +45,14 @@ final class VoterReadinessChecks {
     committed.put(simulation.now(), protocol.commitIndex());
   }
 
-  /** That leader has appended a joint configuration, for a wish of that time. */
+  /**
+   * Checks a joint configuration that the leader appended for a request made at {@code askedAt}.
+   */
   void require(int leader, long askedAt, MembershipAt entry) {
     long timeout = settings[leader].electionTimeoutNanos();
     long lately = askedAt - timeout - timeout / 10 - LATE_NANOS;
     if (!protocol.promises().ranSince(leader, lately - timeout)) {
-      return; // by its clock it may all have been a moment ago
+      return; // After a pause or a stopped clock, old replies may look recent to the leader.
     }
     List<Member> voters = ReferenceQuorum.incoming(entry.membership());
     Predicate<Member> answered =
@@ -62,7 +64,7 @@ final class VoterReadinessChecks {
       throw protocol.fail(
           "NEW_QUORUM_LIVES",
           leader,
-          "appends " + entry + ", of whose new voters no majority has answered");
+          "appended " + entry + " without recent replies from a majority of the new voters");
     }
     Map.Entry<Long, Long> then = committed.floorEntry(lately - timeout);
     long least = then == null ? 0 : then.getValue();
@@ -73,14 +75,14 @@ final class VoterReadinessChecks {
           throw protocol.fail(
               "PROMOTED_CAUGHT_UP",
               leader,
-              "promotes "
+              "promoted "
                   + member.id()
-                  + ", which holds "
+                  + " at "
+                  + entry.id()
+                  + ", but that node has not replied recently or its log "
                   + held
-                  + " of "
-                  + least
-                  + " or has not answered, at "
-                  + entry.id());
+                  + " ends before index "
+                  + least);
         }
       }
     }

@@ -12,11 +12,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watches of embedders: each ends in time, and is done only when its index was applied where it
- * says.
+ * Checks that each watch (a wait for an index to be applied) completes once and within its timeout,
+ * and succeeds only after the requested voters have applied the index.
  */
 public final class WatchChecks {
-  /** One that was asked. */
+  /** A pending wait for an index to be applied. */
   public final class Watch {
     private final int slot;
     private final long index;
@@ -33,10 +33,11 @@ public final class WatchChecks {
       this.frozenBefore = still.frozen(slot);
     }
 
-    /** Its node has said so. */
+    /** Checks the outcome that the node returned. */
     public void ended(@Nullable Outcome<Long> outcome) {
       if (outcome == null || !open.remove(this)) {
-        throw simulation.failure("THREE_OUTCOMES", this + " ends with " + outcome);
+        throw simulation.failure(
+            "THREE_OUTCOMES", this + " completed twice or without an outcome: " + outcome);
       }
       underWay.ended(0);
       requireInTime();
@@ -57,13 +58,14 @@ public final class WatchChecks {
 
     private void requireInTime() {
       if (PauseTracker.isLate(still.ran(slot, askedAt, frozenBefore), within)) {
-        throw simulation.failure("ENDS_IN_TIME", this + " takes over " + within / 1e9 + " s");
+        throw simulation.failure(
+            "ENDS_IN_TIME", this + " exceeded its timeout of " + within / 1e9 + " s");
       }
     }
 
     @Override
     public String toString() {
-      return "the watch of " + index + " on " + reach + " at " + Names.id(slot);
+      return "the watch for index " + index + " on " + reach + " at " + Names.id(slot);
     }
   }
 
@@ -79,12 +81,12 @@ public final class WatchChecks {
     this.still = still;
   }
 
-  /** For the group whose nodes are looked at. */
+  /** Enables the applied-index check. Used for the group whose nodes are observed. */
   public void areHeldAgainst(AppliedIndexTracker seen) {
     applied = seen;
   }
 
-  /** The node in that slot is asked, and must answer within so long. */
+  /** Records a new watch on the node, with its timeout. */
   public Watch asked(int slot, long index, Reach reach, long withinNanos) {
     Watch watch = new Watch(slot, index, reach, withinNanos);
     open.add(watch);
@@ -104,7 +106,8 @@ public final class WatchChecks {
   void requireAllTold(int slot) {
     for (Watch watch : open) {
       if (watch.slot == slot) {
-        throw simulation.failure("CLOSED_TELLS_ALL", watch + " has no outcome, its node is closed");
+        throw simulation.failure(
+            "CLOSED_TELLS_ALL", watch + " is still pending after its node closed");
       }
     }
   }

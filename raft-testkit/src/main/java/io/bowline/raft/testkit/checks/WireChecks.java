@@ -7,9 +7,9 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.TreeMap;
 
 /**
- * Checks the messages alone, whatever the nodes believe: one leader a term over the whole run
- * (§5.2), one vote a term for each node over all its lives, terms that never fall, and one entry
- * for each (index, term) ever sent (§5.3).
+ * Checks safety properties from network messages alone, across restarts. Each term has at most one
+ * leader (Raft paper, section 5.2), each node votes at most once per term, a node's term never
+ * decreases, and an index and term identify one entry (section 5.3).
  */
 public final class WireChecks implements SimulatedNetwork.Observer {
   private static final int NOBODY = 0;
@@ -28,17 +28,17 @@ public final class WireChecks implements SimulatedNetwork.Observer {
     this.terms = new long[nodes];
   }
 
-  /** How many terms had a leader that spoke. */
+  /** Returns the number of terms with a known leader. */
   public int termsWithLeader() {
     return leaders.size();
   }
 
-  /** The leader of that term; negative if none has spoken. */
+  /** Returns the slot of the term's leader, or -1 if none is known. */
   public int leaderOf(long term) {
     return leaders.getOrDefault(term, -1);
   }
 
-  /** The leader of the newest term that had one; negative if none had. */
+  /** Returns the slot of the most recent leader, or -1 if there has been none. */
   public int newestLeader() {
     return leaders.isEmpty() ? -1 : leaders.lastEntry().getValue();
   }
@@ -46,12 +46,17 @@ public final class WireChecks implements SimulatedNetwork.Observer {
   @Override
   public void sent(int from, int to, Message message) {
     if (message instanceof Message.PreVote || message instanceof Message.PreVoteReply) {
-      return; // speaks of a term that nobody has entered
+      return; // Pre-votes carry a term that the sender has not entered.
     }
     if (message.term() < terms[from]) {
       throw simulation.failure(
           "MONOTONIC_TERM",
-          "n" + (from + 1) + " speaks for term " + message.term() + " after " + terms[from]);
+          "n"
+              + (from + 1)
+              + " sent a message of term "
+              + message.term()
+              + " after one of term "
+              + terms[from]);
     }
     terms[from] = message.term();
     if (message instanceof Message.AppendEntries append) {
@@ -66,7 +71,7 @@ public final class WireChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** That node took the lead in that term. */
+  /** Records the node as the term's leader. Fails if the term has a different leader. */
   public void leads(int slot, long term) {
     Integer other = leaders.putIfAbsent(term, slot);
     if (other != null && other != slot) {
@@ -103,17 +108,20 @@ public final class WireChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** All entries that were ever sent; what is written is held against them too. */
+  /** Returns the Log Matching checker, which covers both sent and written entries. */
   LogMatchingChecks entries() {
     return entries;
   }
 
-  /** Of the entries behind the one index, up to the other. */
+  /** Sums the entry sizes from the first index (exclusive) to the second (inclusive). */
   public long bytesBetween(long behind, long last) {
     return entries.bytesBetween(behind, last);
   }
 
-  /** That machine's disk is another's or none: what was said before binds another incarnation. */
+  /**
+   * Forgets the node's term and votes after its disk was replaced, because they bind only the old
+   * incarnation.
+   */
   public void forget(int slot) {
     terms[slot] = 0;
     votes.values().forEach(ofTerm -> ofTerm[slot] = NOBODY);

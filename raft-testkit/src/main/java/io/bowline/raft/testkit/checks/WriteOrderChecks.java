@@ -14,11 +14,11 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.List;
 
 /**
- * The writes of one node: one at a time, one completion for each, and bytes that nobody touches
- * until then.
+ * Checks that a node has one storage write in progress at a time. Each write must complete exactly
+ * once, use no extra fsyncs, and leave its buffers unmodified until it completes.
  */
 final class WriteOrderChecks {
-  /** Hashing all that is written takes long: one machine of so many does it. */
+  /** Hashing every write is slow, so only one machine in this many does it. */
   private static final int ONE_IN = 16;
 
   private final Simulation simulation;
@@ -46,7 +46,7 @@ final class WriteOrderChecks {
     return busy;
   }
 
-  /** Since when; {@link Long#MAX_VALUE} if none is under way. */
+  /** Returns when the current write began, or {@link Long#MAX_VALUE} if there is none. */
   long busySince() {
     return busy ? busySince : Long.MAX_VALUE;
   }
@@ -61,7 +61,7 @@ final class WriteOrderChecks {
     waitsForRoom = false;
   }
 
-  /** Notes since when the log has had no room for another segment. */
+  /** Wraps the listener to record when the disk has no space for another segment. */
   RaftStorage.RoomListener hearsOfRoom(RaftStorage.RoomListener listener) {
     return lack -> {
       fullSince = lack == null ? Long.MAX_VALUE : simulation.now();
@@ -69,12 +69,15 @@ final class WriteOrderChecks {
     };
   }
 
-  /** Since when the node knows that; {@link Long#MAX_VALUE} if there is room. */
+  /**
+   * Returns when the node learned that its disk is full, or {@link Long#MAX_VALUE} if there is free
+   * space.
+   */
   long fullSince() {
     return fullSince;
   }
 
-  /** Notes whether what is asked for there has to wait for room. */
+  /** Starts the write and records whether it must wait for disk space. */
   void lacksRoom(Runnable write) {
     long before = disk.counts().lacks;
     write.run();
@@ -82,20 +85,20 @@ final class WriteOrderChecks {
   }
 
   /**
-   * A write begins.
+   * Records the start of a write.
    *
-   * @param done hears how it ended, if that is as it must be
-   * @param batches that are written; none for a ballot
-   * @return the completion for the storage
+   * @param done receives the result after the checks pass
+   * @param batches the entries to write; empty for a term-and-vote write
+   * @return the completion to pass to the storage
    */
   Completion once(Completion done, List<EntryBatch> batches, Mark ifFailed) {
     if (busy) {
-      throw fail("WRITES_IN_ORDER", "a write is asked for before the last one has completed");
+      throw fail("WRITES_IN_ORDER", "a write started before the previous one completed");
     }
     busy = true;
     busySince = simulation.now();
     long hash = hashesBuffers && !batches.isEmpty() ? hash(batches) : 0;
-    int forces = batches.isEmpty() ? 2 : 1; // a ballot has a copy (durability F5)
+    int forces = batches.isEmpty() ? 2 : 1; // term and vote are stored twice (durability F5)
     long most = disk.counts().logForces - disk.counts().logFiles + forces;
     boolean[] completed = new boolean[1];
     return failure -> {
@@ -106,7 +109,7 @@ final class WriteOrderChecks {
       busy = false;
       durable.beginsSync();
       if (disk.counts().logForces - disk.counts().logFiles > most) {
-        throw fail("FORCED_ONCE", "a group commit was forced more than once");
+        throw fail("FORCED_ONCE", "a group commit used more than one fsync");
       }
       if (failure == null && hash != 0 && hash != hash(batches)) {
         throw fail("BUFFERS_STAY", "entries were changed while they were written");

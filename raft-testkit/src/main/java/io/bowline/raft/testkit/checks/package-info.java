@@ -1,11 +1,11 @@
 /**
- * What must hold of each run, and what the checks remember for it outside of all nodes: the ghosts
- * of logs and disks, and the history of the clients. Looks on, and changes nothing of a run. Begin
- * with {@code ProtocolChecks} for a group, {@code StorageChecks} for one node and {@code History}
- * for the clients.
+ * Owns the checkers that verify the invariants of a simulation run. They observe the run without
+ * changing it, and all run on the simulation thread. A slot is the zero-based number of a simulated
+ * machine, and times are virtual nanoseconds.
  *
- * <p>Nothing here is for embedders: what is public is so for the other packages of the testkit
- * only, and may change with each release.
+ * <p>Start with {@code ProtocolChecks} for a group, {@code StorageChecks} for one node and {@code
+ * CheckedCallHistory} for clients. This package is internal to the testkit and may change in any
+ * release.
  */
 @NullMarked
 package io.bowline.raft.testkit.checks;

@@ -29,7 +29,9 @@ final class AppendListModel implements Model<String, Call, String> {
         String after = state + call.argument(0) + ",";
         yield output == null || Long.parseLong(output) == length(after) ? after : null;
       }
-      default -> throw new IllegalArgumentException("a list knows no " + call);
+      default ->
+          throw new IllegalArgumentException(
+              "unsupported list operation: " + call + ". Use read or append");
     };
   }
 
@@ -37,7 +39,10 @@ final class AppendListModel implements Model<String, Call, String> {
     return list.chars().filter(c -> c == ',').count();
   }
 
-  /** Nothing is ever taken out: the longest list read says what was appended, in which order. */
+  /**
+   * Elements are never removed, so every valid state agrees with the longest list read on their
+   * common prefix.
+   */
   @Override
   public Predicate<String> reachable(List<String> outputs) {
     String longest = "";

@@ -1,23 +1,28 @@
 package io.bowline.raft.testkit.linearizability;
 
 /**
- * The limit for the check of one key: above it the check gives up, which is a failure.
+ * Limits the linearizability search for one key. A search that exceeds a limit ends with {@link
+ * Verdict.GaveUp}.
  *
- * @param steps of the model, at least 1
- * @param bytes of remembered configurations, estimated, at least 1
+ * @param steps maximum number of model steps, at least 1
+ * @param bytes maximum estimated memory for visited search states, at least 1
  */
 public record Budget(long steps, long bytes) {
-  /** Twenty million steps and 64 MiB: seconds, in which real histories need milliseconds. */
+  /**
+   * Twenty million steps and 64 MiB. This allows seconds of search; typical histories need
+   * milliseconds.
+   */
   public static final Budget DEFAULT = new Budget(20_000_000, 64L << 20);
 
   /**
-   * Checks the ranges.
+   * Validates the limits.
    *
-   * @throws IllegalArgumentException if one of them is not positive
+   * @throws IllegalArgumentException if either limit is not positive
    */
   public Budget {
     if (steps < 1 || bytes < 1) {
-      throw new IllegalArgumentException("a budget of nothing: " + steps + ", " + bytes);
+      throw new IllegalArgumentException(
+          "budget limits must be positive: steps=" + steps + ", bytes=" + bytes);
     }
   }
 }

@@ -3,11 +3,11 @@ package io.bowline.raft.testkit.linearizability;
 import java.util.List;
 
 /**
- * A request to the models of this package.
+ * A request to one of the built-in {@link Models}.
  *
- * @param name what to do, such as {@code read} or {@code add}
- * @param key of which register, counter, entry or list; empty if there is one only
- * @param arguments as the model says
+ * @param name the operation, such as {@code read} or {@code add}
+ * @param key identifies the register, counter, map entry or list; empty if there is only one
+ * @param arguments the operation's arguments, as defined by the model
  */
 public record Call(String name, String key, List<String> arguments) {
   /** Copies the arguments. */
@@ -15,12 +15,12 @@ public record Call(String name, String key, List<String> arguments) {
     arguments = List.copyOf(arguments);
   }
 
-  /** A call of the only one. */
+  /** Creates a call with the empty key, for a service with a single object. */
   public static Call of(String name, String... arguments) {
     return new Call(name, "", List.of(arguments));
   }
 
-  /** A call of one of many. */
+  /** Creates a call on the given key. */
   public static Call on(String key, String name, String... arguments) {
     return new Call(name, key, List.of(arguments));
   }

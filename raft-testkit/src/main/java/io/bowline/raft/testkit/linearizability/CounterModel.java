@@ -50,7 +50,9 @@ final class CounterModel implements Model<Long, Call, String> {
         switch (call.name()) {
           case "get" -> state;
           case "add" -> state + Long.parseLong(call.argument(0));
-          default -> throw new IllegalArgumentException("a counter knows no " + call);
+          default ->
+              throw new IllegalArgumentException(
+                  "unsupported counter operation: " + call + ". Use get or add");
         };
     return output == null || Long.parseLong(output) == after ? after : null;
   }

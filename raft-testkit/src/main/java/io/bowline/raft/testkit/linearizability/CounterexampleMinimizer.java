@@ -5,9 +5,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Makes the answers that contradict each other few. An operation is dropped by forgetting its
- * answer, as if its client had died before it came: then it may have taken effect or not. Leaving
- * it out altogether would prove nothing, for a read of what a left-out write wrote is no fault.
+ * Shrinks a non-linearizable history to a minimal set of contradictory replies. It discards an
+ * operation's reply, which makes the outcome unknown, but keeps the operation. Removing a write
+ * entirely would make a correct read of its value look like a violation.
  */
 final class CounterexampleMinimizer<S, I, O> {
   private final Model<S, I, O> model;
@@ -32,13 +32,13 @@ final class CounterexampleMinimizer<S, I, O> {
   Verdict<I, O> verdict(Object key, long searched) {
     dropTheEnd();
     for (int size = Math.max(1, kept.size() / 2); size >= 1; size /= 2) {
-      minimal = true; // what a pass over runs could not decide, one over single ones may
+      minimal = true; // only the last pass, over single replies, decides minimality
       dropInRuns(size);
     }
     return new Verdict.Violated<>(searched + steps, key, List.copyOf(kept), others(), minimal);
   }
 
-  /** The contradiction is complete when the last of its answers has come. */
+  /** Finds the shortest contradictory prefix of the replies by binary search. */
   private void dropTheEnd() {
     int enough = kept.size();
     int tooFew = 0;
@@ -53,7 +53,10 @@ final class CounterexampleMinimizer<S, I, O> {
     kept.subList(enough, kept.size()).clear();
   }
 
-  /** Forgetting more makes nothing contradict that did not, so one pass over single ones is all. */
+  /**
+   * Tries to discard replies in chunks of the given size. One pass suffices because discarding a
+   * reply never creates a contradiction.
+   */
   private void dropInRuns(int size) {
     for (int from = 0; from < kept.size(); ) {
       int to = Math.min(from + size, kept.size());
@@ -77,7 +80,7 @@ final class CounterexampleMinimizer<S, I, O> {
     LinearizationSearch.Result result = search.run();
     steps += search.steps();
     if (result == LinearizationSearch.Result.GAVE_UP) {
-      minimal = false; // perhaps it could go
+      minimal = false; // the replies might have been unnecessary
     }
     return result == LinearizationSearch.Result.NONE;
   }
@@ -92,7 +95,7 @@ final class CounterexampleMinimizer<S, I, O> {
     return all;
   }
 
-  /** By identity: a client may have asked and been told the same twice. */
+  /** Compares by identity, because a history may contain equal operations. */
   private static <T> boolean containsThis(List<T> some, T one) {
     for (T each : some) {
       if (each == one) {

@@ -4,15 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Records what clients ask and are told, from any thread: each call before it is sent, each return
- * after it has come. The order in which this object was told is the history's order, so no clock is
- * needed.
+ * Records client operations for a linearizability check. Record each invocation before sending the
+ * request, and each return after receiving the reply. The order of recording defines the history,
+ * so no clock is needed. Thread-safe.
  *
- * @param <I> what is asked
- * @param <O> what is answered
+ * @param <I> the request type
+ * @param <O> the reply type
  */
 public final class HistoryRecorder<I, O> {
-  /** A call on its way. */
+  /** A handle for recording the outcome of a pending operation. */
   public final class Asked {
     private final int place;
 
@@ -20,12 +20,18 @@ public final class HistoryRecorder<I, O> {
       this.place = place;
     }
 
-    /** It was answered. */
+    /**
+     * Records the reply.
+     *
+     * @throws IllegalStateException if a reply was already recorded
+     */
     public void returned(O output) {
       answer(place, output);
     }
 
-    /** It certainly had no effect, and never will have one: it is left out. */
+    /**
+     * Omits the operation from the history. Call this only if it is certain never to take effect.
+     */
     public void hadNoEffect() {
       leaveOut(place);
     }
@@ -35,13 +41,14 @@ public final class HistoryRecorder<I, O> {
   private final List<Boolean> counts = new ArrayList<>();
   private long position;
 
-  /** Nothing recorded yet. */
+  /** Creates an empty recorder. */
   public HistoryRecorder() {}
 
   /**
-   * Somebody is about to ask. Unless the result is told how it ended, nobody knows.
+   * Records an invocation. Its outcome stays unknown until it is reported through the returned
+   * handle.
    *
-   * @param client for the reader
+   * @param client identifies the caller in reports
    */
   public synchronized Asked invoked(int client, I input) {
     operations.add(Operation.unknown(client, input, ++position));
@@ -63,7 +70,7 @@ public final class HistoryRecorder<I, O> {
     counts.set(place, false);
   }
 
-  /** What was recorded so far; what has no answer yet is of unknown outcome. */
+  /** Returns a copy of the history so far. Operations without a reply have an unknown outcome. */
   public synchronized List<Operation<I, O>> history() {
     List<Operation<I, O>> history = new ArrayList<>();
     for (int i = 0; i < operations.size(); i++) {

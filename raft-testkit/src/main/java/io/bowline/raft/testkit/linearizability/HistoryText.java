@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Histories as text, a line for each call and each return, in the order of time:
+ * Formats and parses histories as text, with one line per invocation or return in time order:
  *
  * <pre>
  * 1 client 0 asks c1 add 5
@@ -15,34 +15,37 @@ import java.util.Map;
  * 1 gets 5
  * </pre>
  *
- * A call without a return is one of unknown outcome; its line says all. Empty lines and lines that
- * begin with {@code #} say nothing. Times and hints are not kept, the order is.
+ * <p>An invocation without a return has an unknown outcome. Blank lines and lines that start with
+ * {@code #} are ignored. The order of events is preserved, but times and hints are not.
  *
  * <p>Whitespace around a line and a leading byte order mark are ignored. If a value ends in
  * whitespace, a backslash precedes its last character.
  *
- * @param <I> what is asked
- * @param <O> what is answered
+ * @param <I> the request type
+ * @param <O> the reply type
  */
 public final class HistoryText<I, O> {
   private final TextForm<I> inputs;
   private final TextForm<O> outputs;
 
-  /** Of values that stand so. */
+  /** Creates a format from the text forms of requests and replies. */
   public HistoryText(TextForm<I> inputs, TextForm<O> outputs) {
     this.inputs = inputs;
     this.outputs = outputs;
   }
 
-  /** Of the models in this package. */
+  /** Returns the format for the built-in {@link Models}. */
   public static HistoryText<Call, String> ofCalls() {
     return new HistoryText<>(TextForm.call(), TextForm.string());
   }
 
-  /** A line and where it belongs: at one instant calls come first, for they overlap then. */
+  /**
+   * A line with its sort key. At equal times invocations precede returns, because such operations
+   * overlap.
+   */
   private record Line(long time, boolean isReturn, String text) {}
 
-  /** All of a history. */
+  /** Returns the history as text. */
   public String format(List<Operation<I, O>> history) {
     List<Line> lines = new ArrayList<>();
     int number = 0;
@@ -106,7 +109,7 @@ public final class HistoryText<I, O> {
     String[] words = line.split("\\s", 5);
     if (words.length >= 4 && words[1].equals("client") && words[3].equals("asks")) {
       if (places.put(words[0], history.size()) != null) {
-        throw new IllegalArgumentException("operation " + words[0] + " is asked twice");
+        throw new IllegalArgumentException("operation " + words[0] + " is invoked twice");
       }
       I input = inputs.parse(words.length == 4 ? "" : unescape(words[4]));
       history.add(Operation.unknown(Integer.parseInt(words[2]), input, position));
@@ -115,7 +118,8 @@ public final class HistoryText<I, O> {
     String[] parts = line.split("\\s", 3);
     Integer place = places.get(parts[0]);
     if (parts.length < 2 || !parts[1].equals("gets") || place == null) {
-      throw new IllegalArgumentException("neither a call nor the return of one: " + line);
+      throw new IllegalArgumentException(
+          "expected an invocation or the return of an earlier invocation: " + line);
     }
     Operation<I, O> asked = history.get(place);
     if (asked.isKnown()) {

@@ -10,13 +10,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Says whether a history is linearizable: whether there is, for each key, an order of its
- * operations in which each stands between its call and its return and each answer is what the model
- * gives. Keys are independent, so the whole is linearizable if each of them is. Not thread-safe.
+ * Checks that a history is linearizable: its operations can be ordered so that each takes effect
+ * between its invocation and its return, and each reply matches the model.
  *
- * @param <S> the model's state
- * @param <I> what is asked
- * @param <O> what is answered
+ * <p>Keys are checked independently, using Wing and Gong's search with Lowe's memoization. Hints
+ * speed up the search but cannot hide a violation. Not thread-safe.
+ *
+ * @param <S> the model's state type
+ * @param <I> the request type
+ * @param <O> the reply type
  */
 public final class LinearizabilityChecker<S, I, O> {
   private final Model<S, I, O> model;
@@ -28,9 +30,9 @@ public final class LinearizabilityChecker<S, I, O> {
   }
 
   /**
-   * A checker that gives up when the budget is spent on a key.
+   * Creates a checker with a custom search limit.
    *
-   * @param budget for the search of each key, and once more for making a bad part small
+   * @param budget applies to the search of each key, and again to minimizing a counterexample
    */
   public LinearizabilityChecker(Model<S, I, O> model, Budget budget) {
     this.model = model;
@@ -38,10 +40,11 @@ public final class LinearizabilityChecker<S, I, O> {
   }
 
   /**
-   * Searches.
+   * Checks the history.
    *
-   * @param history in any order
-   * @return the verdict; of several bad keys the one that was seen first is reported
+   * @param history the operations, in any order
+   * @return the verdict; if several keys fail, the one that appears first in the history is
+   *     reported
    */
   public Verdict<I, O> check(List<Operation<I, O>> history) {
     long steps = 0;
@@ -66,12 +69,13 @@ public final class LinearizabilityChecker<S, I, O> {
   }
 
   /**
-   * Demands that a history is linearizable.
+   * Asserts that the history is linearizable.
    *
-   * @param text how it is written
-   * @param file keeps the history if it is not, or if the budget ended first
-   * @return how many steps of the model it took
-   * @throws AssertionError naming the part that contradicts itself, and the file
+   * @param text the format in which to save the history
+   * @param file receives the history after a violation or when the budget is exhausted
+   * @return the number of model steps used
+   * @throws AssertionError after a violation or when the budget is exhausted; the message gives the
+   *     verdict and the file
    * @throws UncheckedIOException if the file cannot be written
    */
   public long require(List<Operation<I, O>> history, HistoryText<I, O> text, Path file) {

@@ -11,27 +11,30 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The search for an order of one key's operations (Wing and Gong, JPDC 1993; Lowe, 2017): whatever
- * was called before the first return of what has no place yet may be next; a dead end goes back.
+ * A backtracking search for a linearization of one key's operations (Wing and Gong, JPDC 1993;
+ * Lowe, 2017). An operation may come next if it was invoked no later than the earliest return among
+ * the remaining operations.
  *
- * <p>An operation of unknown outcome stays open to the end and may be left out. Three things keep
- * them from blowing the search up, and none changes what it finds: of those that ask the same, the
- * one called first is spent first; one that changes nothing is not spent at all; and few of them in
- * a row are tried before many.
+ * <p>An operation with an unknown outcome may take effect at any later time, or never. Three rules
+ * limit the cost of such operations without changing the result: equal requests are used in
+ * invocation order, requests that leave the state unchanged are skipped, and short sequences of
+ * them are tried before long ones.
  */
 final class LinearizationSearch<S, I, O> {
-  /** How it ended. */
+  /** Whether a linearization was found, none exists, or the budget ran out. */
   enum Result {
     FOUND,
     NONE,
     GAVE_UP
   }
 
-  /** An operation in the list of those without a place: lifted out of it, and put back. */
+  /**
+   * A list node for a remaining operation. It is unlinked when chosen and relinked on backtracking.
+   */
   private static final class Node<I, O> {
     final @Nullable Operation<I, O> operation;
     final int index;
-    @Nullable Node<I, O> twin; // of unknown outcome, asks the same, called before
+    @Nullable Node<I, O> twin; // the previous equal request with an unknown outcome
     Node<I, O> before = this;
     Node<I, O> after = this;
     Node<I, O> returnsBefore = this;
@@ -57,15 +60,16 @@ final class LinearizationSearch<S, I, O> {
     }
   }
 
-  /** A choice that can be taken back. */
+  /** A search step, with the state needed to undo it. */
   private record Choice<S, I, O>(Node<I, O> node, S before, int spentBefore) {}
 
   private final Model<S, I, O> model;
   private final Budget budget;
   private final Predicate<S> reachable;
-  private final Node<I, O> ring = new Node<>(null, -1); // in the order of trial
-  private final Node<I, O> open = new Node<>(null, -1); // behind it: unknown and without a hint
-  private final Node<I, O> returns = new Node<>(null, -1); // in the order of returns
+  private final Node<I, O> ring = new Node<>(null, -1); // list head, in the order to try
+  // precedes unknown operations without hints
+  private final Node<I, O> open = new Node<>(null, -1);
+  private final Node<I, O> returns = new Node<>(null, -1); // list head, in order of return
   private final int completed;
   private final int unknown;
   private long steps;
@@ -82,7 +86,7 @@ final class LinearizationSearch<S, I, O> {
         new ArrayList<>(
             operations.stream()
                 .filter(op -> !op.isKnown() && !model.isRead(op.input()))
-                .filter(op -> op.invoked() <= lastReturn) // later ones explain nothing
+                .filter(op -> op.invoked() <= lastReturn) // later operations affect no reply
                 .toList());
     openEnded.sort(Comparator.comparingLong(Operation::invoked));
     this.completed = known.size();
@@ -103,7 +107,7 @@ final class LinearizationSearch<S, I, O> {
   private static <I, O> O output(Operation<I, O> op) {
     O output = op.output();
     if (output == null) {
-      throw new IllegalArgumentException("not known: " + op);
+      throw new IllegalArgumentException("the operation has no reply: " + op);
     }
     return output;
   }
@@ -120,11 +124,14 @@ final class LinearizationSearch<S, I, O> {
     returns.returnsBefore = last;
   }
 
-  /** Hinted ones first, by their hint; then completed ones, then unknown ones, by their call. */
+  /**
+   * Links hinted operations in hint order, then completed and finally unknown operations in
+   * invocation order.
+   */
   private void linkTrials(List<Node<I, O>> nodes) {
     List<Node<I, O>> order = new ArrayList<>(nodes);
     order.add(completed, open);
-    order.sort(Comparator.comparingLong(LinearizationSearch::rank)); // stable
+    order.sort(Comparator.comparingLong(LinearizationSearch::rank)); // relies on a stable sort
     Node<I, O> last = ring;
     for (Node<I, O> node : order) {
       node.before = last;
@@ -146,7 +153,7 @@ final class LinearizationSearch<S, I, O> {
   private static <I, O> Operation<I, O> operation(Node<I, O> node) {
     Operation<I, O> operation = node.operation;
     if (operation == null) {
-      throw new IllegalStateException("the list's head is no operation");
+      throw new IllegalStateException("a sentinel node has no operation");
     }
     return operation;
   }
@@ -165,7 +172,7 @@ final class LinearizationSearch<S, I, O> {
     }
   }
 
-  /** A pass with at most so many of unknown outcome one after the other. */
+  /** Runs one pass, with a limit on consecutive operations of unknown outcome. */
   private Result run(int mostInRow) {
     VisitedStateCache<S> tried = new VisitedStateCache<>(completed, unknown);
     Deque<Choice<S, I, O>> path = new ArrayDeque<>();
@@ -198,12 +205,15 @@ final class LinearizationSearch<S, I, O> {
       }
     }
     while (!path.isEmpty()) {
-      path.pop().node().unlift(); // whole again for another pass
+      path.pop().node().unlift(); // restore the lists for the next pass
     }
     return result;
   }
 
-  /** Behind one that was called too late stand only such ones, up to the next part of the list. */
+  /**
+   * Returns the next candidate. If this one was invoked too late, so was the rest of its list
+   * section, which is skipped.
+   */
   private Node<I, O> afterFailed(Node<I, O> node) {
     Operation<I, O> op = node.operation;
     if (op == null || op.hint() != 0 || op.invoked() <= firstReturn()) {
@@ -216,7 +226,10 @@ final class LinearizationSearch<S, I, O> {
     return operation(returns.returnsAfter).returned();
   }
 
-  /** The state after that operation, if it may be next and that was not tried before. */
+  /**
+   * Returns the state after the operation, or null if it cannot come next or leads to a visited
+   * search state.
+   */
   private @Nullable S take(
       Node<I, O> node, S state, int inRow, int mostInRow, VisitedStateCache<S> tried) {
     Operation<I, O> operation = operation(node);
@@ -240,7 +253,10 @@ final class LinearizationSearch<S, I, O> {
     return null;
   }
 
-  /** Of those that may be next; those with a hint are tried in its order and need no such look. */
+  /**
+   * Whether the replies of the other candidates are still possible. Hinted operations are tried in
+   * hint order and need no such pruning.
+   */
   private boolean allCanStillBeAnswered(Node<I, O> taken, S after) {
     long until = firstReturn();
     for (Node<I, O> node = ring.after; node.operation != null; node = node.after) {
@@ -269,7 +285,10 @@ final class LinearizationSearch<S, I, O> {
     return true;
   }
 
-  /** One whose place somebody believes to know is no guess: any number may follow one another. */
+  /**
+   * Updates the count of consecutive unknown operations. Hinted operations are not guesses and do
+   * not count.
+   */
   private static int rowBehind(Operation<?, ?> op, int inRow) {
     if (op.isKnown()) {
       return 0;

@@ -31,7 +31,9 @@ final class MapModel implements Model<String, Call, String> {
       case "put" -> call.argument(0);
       case "append" -> state + call.argument(0);
       case "remove" -> "";
-      default -> throw new IllegalArgumentException("a map knows no " + call);
+      default ->
+          throw new IllegalArgumentException(
+              "unsupported map operation: " + call + ". Use get, put, append or remove");
     };
   }
 }

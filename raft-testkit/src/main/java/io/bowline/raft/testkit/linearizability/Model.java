@@ -5,19 +5,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service that gets one request after the other, as pure functions. Pure functions: called in any
- * order and for many branches of a search.
+ * The sequential specification of a service. All methods must be pure functions, because the search
+ * calls them in any order and on many branches.
  *
- * @param <S> the state of one key: immutable, with {@code equals} and {@code hashCode}
- * @param <I> what is asked, with {@code equals} and {@code hashCode}
- * @param <O> what is answered
+ * @param <S> the state of one key; immutable, with {@code equals} and {@code hashCode}
+ * @param <I> the request type, with {@code equals} and {@code hashCode}
+ * @param <O> the reply type
  */
 public interface Model<S, I, O> {
   /**
-   * Which part of the service this concerns. Parts are independent of each other and are checked
-   * one by one, which is what makes long histories feasible.
+   * Returns the partition that the request accesses. Partitions must be independent. They are
+   * checked separately, which makes long histories feasible.
    *
-   * @return a key with {@code equals} and {@code hashCode}; by default there is one part
+   * @return a key with {@code equals} and {@code hashCode}; by default all requests share one key
    */
   default Object key(I input) {
     return "";
@@ -27,58 +27,58 @@ public interface Model<S, I, O> {
   S initial();
 
   /**
-   * One step.
+   * Applies one request to a state.
    *
-   * @param output what was answered, or {@code null} if nobody knows
-   * @return the state afterwards; {@code null} if that answer is impossible in this state
+   * @param output the observed reply, or {@code null} if it is unknown
+   * @return the next state, or {@code null} if the reply is impossible in this state
    */
   @Nullable S step(S state, I input, @Nullable O output);
 
   /**
-   * For the text of a failure: what would have been answered.
+   * Returns the correct reply, for use in failure messages.
    *
-   * @return by default {@code null}: it cannot say
+   * @return the reply, or {@code null} (the default) if the model does not provide it
    */
   default @Nullable O expected(S state, I input) {
     return null;
   }
 
   /**
-   * Whether it changes nothing, in no state: if nobody knows its answer, it says nothing.
+   * Whether the request never changes the state. The search ignores reads that have no reply.
    *
-   * @return by default false, which is always right and sometimes slow
+   * @return false by default, which is always safe but may be slower
    */
   default boolean isRead(I input) {
     return false;
   }
 
   /**
-   * The same model when it has seen all operations of one key, before they are searched: it may
-   * read out of the answers what {@link #reachable} can use.
+   * Returns a model specialized for one key's history. Called before the search, for example to
+   * precompute data for {@link #reachable}.
    *
-   * @return by default this
+   * @return this model by default
    */
   default Model<S, I, O> informed(List<Operation<I, O>> history) {
     return this;
   }
 
   /**
-   * Whether some operations, whichever they are, can lead from this state to one in which that is
-   * answered so. A counter that only grows never again gives a lower value.
+   * Whether the reply is possible in this state or any later one. The search backtracks if it is
+   * not. For example, a counter that only grows can never return a lower value.
    *
-   * @return by default true, which is always right and sometimes slow
+   * @return true by default, which is always safe but may be slower
    */
   default boolean mayStillAnswer(S state, I input, O output) {
     return true;
   }
 
   /**
-   * What every state on the way must satisfy, given all answers that are known for a key. A search
-   * may turn back where it is false, so it must be true for each state of each valid order. For a
-   * list that only grows: that the state and the longest list read agree as far as both go.
+   * Returns a predicate for pruning the search. It must accept every state of every valid
+   * linearization. For example, the state of an append-only list must agree with the longest list
+   * read on their common prefix.
    *
-   * @param outputs of one key's completed operations
-   * @return by default nothing is demanded
+   * @param outputs the replies of one key's completed operations
+   * @return by default a predicate that accepts every state
    */
   default Predicate<S> reachable(List<O> outputs) {
     return state -> true;

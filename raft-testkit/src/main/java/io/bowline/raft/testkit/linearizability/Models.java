@@ -1,50 +1,53 @@
 package io.bowline.raft.testkit.linearizability;
 
-/** The models that most services are made of; all partitioned by the call's key. */
+/** Built-in models of common data types. Each is partitioned by {@link Call#key()}. */
 public final class Models {
-  /** What a write is answered. */
+  /** The reply to a successful write. */
   public static final String OK = "ok";
 
-  /** What a compare-and-set that found another value is answered. */
+  /** The reply to a compare-and-set that found a different value. */
   public static final String NO = "no";
 
   private Models() {}
 
   /**
-   * A register: {@code read} gives the value, {@code write V} gives {@link #OK}.
+   * A register: {@code read} returns the value, and {@code write V} returns {@link #OK}.
    *
-   * @param initial what it holds before all writes
+   * @param initial the value before the first write
    */
   public static Model<String, Call, String> register(String initial) {
     return new RegisterModel(initial);
   }
 
   /**
-   * A register that can also {@code cas OLD NEW}: {@link #OK} if it held the old value and holds
-   * the new one now, {@link #NO} if it held another and still does.
+   * A register that also supports {@code cas OLD NEW}, which returns {@link #OK} if it replaced the
+   * value and {@link #NO} otherwise.
    *
-   * @param initial what it holds before all writes
+   * @param initial the value before the first write
    */
   public static Model<String, Call, String> compareAndSet(String initial) {
     return new RegisterModel(initial);
   }
 
-  /** A counter from 0: {@code add N} gives the new value, {@code get} the present one. */
+  /**
+   * A counter that starts at 0: {@code add N} returns the new value, and {@code get} returns the
+   * current value.
+   */
   public static Model<Long, Call, String> counter() {
     return new CounterModel();
   }
 
   /**
-   * A map of strings, its entries empty before all writes: {@code get} gives the value, {@code put
-   * V} and {@code append V} give {@link #OK}, and so does {@code remove}.
+   * A map whose values start as empty strings: {@code get} returns the value; {@code put V}, {@code
+   * append V} and {@code remove} return {@link #OK}.
    */
   public static Model<String, Call, String> map() {
     return new MapModel();
   }
 
   /**
-   * A list that only grows: {@code append V} gives its new length, {@code read} its elements, each
-   * with a comma behind it.
+   * An append-only list: {@code append V} returns the new length, and {@code read} returns the
+   * elements, each followed by a comma.
    */
   public static Model<String, Call, String> appendList() {
     return new AppendListModel();

@@ -3,46 +3,46 @@ package io.bowline.raft.testkit.linearizability;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of one client, and its answer. Times are of one clock, or positions in one recording:
- * only their order counts, and equal ones count as at once.
+ * A client's request and its reply. All times in a history must come from one clock or counter.
+ * Only their order matters, and equal times count as concurrent.
  *
- * @param client the caller, for the reader
- * @param input what was asked
- * @param output what was answered; {@code null} if nobody knows, then it may take effect at any
- *     time from its call on, or never
- * @param invoked when it was asked
- * @param returned when it was answered; {@link #NEVER} if it was not
- * @param hint where somebody believes that it took effect, ascending along the order; 0 for none.
- *     It decides what the search tries first and never what it finds
- * @param <I> what is asked
- * @param <O> what is answered
+ * @param client identifies the caller in reports
+ * @param input the request
+ * @param output the reply; {@code null} if unknown, in which case the operation may take effect at
+ *     any time after its invocation, or never
+ * @param invoked the invocation time
+ * @param returned the return time, or {@link #NEVER} without a reply
+ * @param hint the presumed position in the linearization, such as a log index; 0 for none. It
+ *     affects only the search order
+ * @param <I> the request type
+ * @param <O> the reply type
  */
 public record Operation<I, O>(
     int client, I input, @Nullable O output, long invoked, long returned, long hint) {
 
-  /** The return of what never returned. */
+  /** The return time of an operation that has no reply. */
   public static final long NEVER = Long.MAX_VALUE;
 
   /**
-   * Checks the times.
+   * Validates the times.
    *
-   * @throws IllegalArgumentException if it returns before its call, or has a return without an
-   *     answer or an answer without a return
+   * @throws IllegalArgumentException if the return precedes the invocation, or if only one of reply
+   *     and return time is present
    */
   public Operation {
     if (returned < invoked || (output == null) != (returned == NEVER)) {
       throw new IllegalArgumentException(
-          input + " asked at " + invoked + " cannot return " + output + " at " + returned);
+          input + " invoked at " + invoked + " cannot return " + output + " at " + returned);
     }
   }
 
-  /** One that was answered. */
+  /** Creates an operation that received a reply. */
   public static <I, O> Operation<I, O> completed(
       int client, I input, O output, long invoked, long returned) {
     return new Operation<>(client, input, output, invoked, returned, 0);
   }
 
-  /** One whose outcome nobody knows. */
+  /** Creates an operation with an unknown outcome. */
   public static <I, O> Operation<I, O> unknown(int client, I input, long invoked) {
     return new Operation<>(client, input, null, invoked, NEVER, 0);
   }
@@ -52,7 +52,7 @@ public record Operation<I, O>(
     return output != null;
   }
 
-  /** The same as if its client had died before the answer came. */
+  /** Returns this operation without its reply, so that its outcome is unknown. */
   public Operation<I, O> forgotten() {
     return isKnown() ? new Operation<>(client, input, null, invoked, NEVER, hint) : this;
   }

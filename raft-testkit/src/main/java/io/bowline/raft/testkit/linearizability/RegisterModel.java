@@ -20,7 +20,9 @@ record RegisterModel(String initial) implements Model<String, Call, String> {
       case "read" -> output == null || output.equals(state) ? state : null;
       case "write" -> output == null || output.equals(Models.OK) ? call.argument(0) : null;
       case "cas" -> compareAndSet(state, call, output);
-      default -> throw new IllegalArgumentException("a register knows no " + call);
+      default ->
+          throw new IllegalArgumentException(
+              "unsupported register operation: " + call + ". Use read, write or cas");
     };
   }
 

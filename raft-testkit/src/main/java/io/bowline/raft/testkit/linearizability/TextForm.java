@@ -4,22 +4,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How one value stands in a line of text.
+ * Converts requests or replies to and from text for {@link HistoryText}.
  *
- * @param <T> the value
+ * @param <T> the value type
  */
 public interface TextForm<T> {
   /** The value as text; it may hold any character. */
   String format(T value);
 
   /**
-   * The value of what {@link #format} gave.
+   * Parses text produced by {@link #format}.
    *
-   * @throws IllegalArgumentException if it is the text of no value
+   * @throws IllegalArgumentException if the text is malformed
    */
   T parse(String text);
 
-  /** A string as it is. */
+  /** Returns a form that leaves strings unchanged. */
   static TextForm<String> string() {
     return new TextForm<>() {
       @Override
@@ -34,7 +34,7 @@ public interface TextForm<T> {
     };
   }
 
-  /** By {@code toString}, for readers: it cannot be read back. */
+  /** Returns a display-only form that uses {@code toString} and cannot parse. */
   static <T> TextForm<T> forReaders() {
     return new TextForm<>() {
       @Override
@@ -44,12 +44,12 @@ public interface TextForm<T> {
 
       @Override
       public T parse(String text) {
-        throw new IllegalArgumentException("was written for readers only: " + text);
+        throw new IllegalArgumentException("a display-only text form cannot parse: " + text);
       }
     };
   }
 
-  /** A call as its key, its name and its arguments, parted by spaces. */
+  /** Returns a form that writes a call's key, name and arguments, separated by spaces. */
   static TextForm<Call> call() {
     return new TextForm<>() {
       @Override
@@ -66,7 +66,7 @@ public interface TextForm<T> {
           words.add(unword(word));
         }
         if (words.size() < 2) {
-          throw new IllegalArgumentException("no call, key and name at least: " + text);
+          throw new IllegalArgumentException("a call needs a key and a name: " + text);
         }
         return new Call(words.get(1), words.get(0), words.subList(2, words.size()));
       }

@@ -3,27 +3,27 @@ package io.bowline.raft.testkit.linearizability;
 import java.util.List;
 
 /**
- * The result of a check of a history.
+ * The result of a linearizability check.
  *
- * @param <I> what is asked
- * @param <O> what is answered
+ * @param <I> the request type
+ * @param <O> the reply type
  */
 public sealed interface Verdict<I, O> {
-  /** Steps of the model that it took. */
+  /** Returns the number of model steps that the check used. */
   long steps();
 
-  /** There is such an order for every key. */
+  /** The operations of every key are linearizable. */
   record Linearizable<I, O>(long steps) implements Verdict<I, O> {}
 
   /**
-   * There is none for a key.
+   * The operations of one key are not linearizable.
    *
-   * @param key whose operations contradict each other
-   * @param part operations whose answers contradict each other and of which none can be dropped: as
-   *     soon as the answer of any one of them is forgotten, there is an order for all the rest
-   * @param others of that key, with forgotten answers: they may have taken effect or not, and
-   *     explain nothing
-   * @param minimal false if the budget ended while something might still have been dropped
+   * @param key the affected key
+   * @param part the counterexample: operations with contradictory replies. If it is minimal,
+   *     discarding any one reply removes the contradiction
+   * @param others the key's other relevant writes, without replies; the contradiction remains
+   *     whether or not they took effect
+   * @param minimal false if the budget ran out before minimization finished
    */
   record Violated<I, O>(
       long steps,
@@ -44,17 +44,17 @@ public sealed interface Verdict<I, O> {
       if (!key.equals("")) {
         text.append(", key ").append(key);
       }
-      text.append(": no order explains").append(minimal ? "" : " (more may be left out)");
+      text.append(": no order explains").append(minimal ? "" : " (may not be minimal)");
       part.forEach(operation -> text.append(System.lineSeparator()).append("  ").append(operation));
       text.append(System.lineSeparator());
-      return text.append("  whatever became of ")
+      return text.append("  regardless of the outcomes of ")
           .append(others.size())
-          .append(" others")
+          .append(" other operations")
           .toString();
     }
   }
 
-  /** The budget ended first: nothing is known, and that is a failure. */
+  /** The search exhausted its budget without a result. Do not treat this as a pass. */
   record GaveUp<I, O>(long steps, Object key, int operations) implements Verdict<I, O> {
     @Override
     public String toString() {

@@ -7,21 +7,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Lowe's memory of a search: which configurations were tried. One is the set of completed
- * operations that have their place, the state they led to, and the set of those of unknown outcome
- * that were spent on it. A search that spent less on the same can do all that the other can, so a
- * configuration is new only if none is remembered that spent a subset.
+ * Memoizes visited search states (Lowe, 2017). A search state consists of the completed operations
+ * linearized so far, the model state, and the unknown-outcome operations used. Using fewer unknown
+ * operations leaves more options, so a state is new only if no earlier visit used a subset of them.
  */
 final class VisitedStateCache<S> {
   private static final int ENTRY_BYTES = 160; // maps, keys, lists and a small state
 
-  /** Completed operations by their bits, without the full words in front; and the state. */
+  /**
+   * The model state and the bit set of linearized operations, without its leading all-ones words.
+   */
   private record Place<S>(int skipped, List<Long> words, S state) {}
 
   private final Map<Place<S>, List<long[]>> spentAt = new HashMap<>();
   private final long[] done;
   private final long[] spent;
-  private int full; // words of done in front that are full
+  private int full; // number of leading all-ones words in done
   private long bytes;
 
   VisitedStateCache(int completed, int unknown) {
@@ -49,7 +50,7 @@ final class VisitedStateCache<S> {
     return (spent[index >> 6] >> index & 1) != 0;
   }
 
-  /** Remembers the present configuration with that state; false if it or a better one was tried. */
+  /** Records the current search state. Returns false if an earlier visit already covers it. */
   boolean isNew(S state) {
     int end = done.length;
     while (end > full && done[end - 1] == 0) {

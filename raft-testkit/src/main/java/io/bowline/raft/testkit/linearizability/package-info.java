@@ -1,8 +1,7 @@
 /**
- * Is there an order of all operations, each somewhere between its call and its return, that the
- * sequential {@link Model} allows (Herlihy and Wing, 1990)? A checker of our own: the search of
- * Wing and Gong with Lowe's memoisation, key by key. Uses nothing of the simulator; one thread.
- * Begin with {@link Model}.
+ * Owns the linearizability checker (Herlihy and Wing, 1990), which compares a concurrent history
+ * with a sequential {@link Model}. It runs Wing and Gong's search with Lowe's memoization for each
+ * key, on one thread, and does not depend on the simulator. Start with {@link Model}.
  */
 @NullMarked
 package io.bowline.raft.testkit.linearizability;

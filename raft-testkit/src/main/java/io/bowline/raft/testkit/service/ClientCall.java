@@ -3,18 +3,20 @@ package io.bowline.raft.testkit.service;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of one client, and its answer. Times are ns of true time since the beginning of the run.
+ * A client call and its outcome. Times are virtual nanoseconds since the start of the run,
+ * unaffected by clock faults.
  *
  * @param request the command or query
- * @param machine whose client: below the number of nodes it is who runs that node and asks it
- *     directly, without a session and without a retry; above it is a client with a session
- * @param askedNanos when it was asked
- * @param endedNanos when it ended; 0 if it never did
- * @param ending what its client knows
- * @param index where it took effect, or as of which a query was answered; 0 if nobody was told
- * @param reply what was answered; {@code null} if nothing was
- * @param <C> the commands and queries
- * @param <R> the replies
+ * @param machine the caller's machine. A value below the node count means a direct call on that
+ *     node, without session or retries; other values are clients with sessions
+ * @param askedNanos when the call started
+ * @param endedNanos when the call ended; 0 if it never did
+ * @param ending the outcome as the client saw it
+ * @param index the log index of the command, or of the state that the query read; 0 if not
+ *     acknowledged
+ * @param reply the reply, or {@code null} if there was none
+ * @param <C> the command and query type
+ * @param <R> the reply type
  */
 public record ClientCall<C, R>(
     Request<C> request,
@@ -25,13 +27,13 @@ public record ClientCall<C, R>(
     long index,
     @Nullable R reply) {
 
-  /** The end of a call, as its client knows it. */
+  /** The outcome of a call as its client saw it. */
   public enum Ending {
-    /** It took effect, once, and this is its reply. */
+    /** The call took effect exactly once and returned a reply. */
     ACKNOWLEDGED,
-    /** It had no effect and never will have. */
+    /** The call was rejected and will never take effect. */
     REFUSED,
-    /** It may have taken effect: it timed out, or the caller did not live to hear of it. */
+    /** The call may have taken effect: it timed out, or the caller crashed first. */
     UNKNOWN
   }
 

@@ -9,8 +9,8 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The code on one machine that is not the library's: what its next calls do beside what they
- * should. It outlives processes, as a bad library on a class path does.
+ * Injects faults into the user code (state machine, codecs, listeners) of one simulated machine.
+ * Pending faults survive restarts, as a bug in user code would. Used only on the simulation thread.
  */
 public final class ForeignCode {
   private static final class Trap {
@@ -33,44 +33,49 @@ public final class ForeignCode {
     this.simulation = simulation;
   }
 
-  /** The next so many calls at that seam throw. */
+  /** Makes the next {@code times} calls at the extension point throw. */
   public void throwsNext(Seam seam, Thrown what, int times) {
     traps.put(seam, new Trap(what, times));
   }
 
-  /** The next so many calls at that seam leave their thread interrupted. */
+  /**
+   * Makes the next {@code times} calls at the extension point set their thread's interrupt flag.
+   */
   public void interruptsNext(Seam seam, int times) {
     traps.put(seam, new Trap(null, times));
   }
 
-  /** The executor of callbacks refuses the next so many tasks. */
+  /** Makes the callback executor reject the next {@code times} tasks. */
   public void rejectsNext(int times) {
     rejections = times;
   }
 
-  /** It does again what it should. */
+  /** Clears all pending faults. */
   public void behaves() {
     traps.clear();
     rejections = 0;
   }
 
-  /** Whether one of its next calls does something else than it should. */
+  /** Whether any fault is pending. */
   public boolean misbehaves() {
     return !traps.isEmpty() || rejections > 0;
   }
 
-  /** Another process: what was thrown in the last one ends this one no more. */
+  /** Records a restart. Exceptions from the previous process no longer justify a halt. */
   public void started() {
     mayEndTheNode = null;
     applying = 0;
   }
 
-  /** What was thrown in this life and ends the node by right; {@code null} if nothing was. */
+  /**
+   * Returns an injected failure that justifies halting the current process, or {@code null} if
+   * there is none.
+   */
   public @Nullable Thrown mayEndTheNode() {
     return mayEndTheNode;
   }
 
-  /** The state machine is inside {@code apply}: what is thrown there ends the node. */
+  /** Records entry into {@code apply}, where any exception halts the node. */
   public void appliesFrom() {
     applying++;
   }
@@ -79,7 +84,7 @@ public final class ForeignCode {
     applying--;
   }
 
-  /** It is called at that seam, and throws if that is its turn. */
+  /** Reports a call at the extension point and injects its pending fault, if any. */
   public void called(Seam seam) {
     if (!traps.isEmpty()) {
       Trap trap = traps.get(seam);
@@ -119,7 +124,7 @@ public final class ForeignCode {
     trap.what.spring();
   }
 
-  /** The executor of callbacks is given a task. */
+  /** Reports a task for the callback executor, and throws if a rejection is pending. */
   public void executes() {
     if (rejections > 0) {
       rejections--;

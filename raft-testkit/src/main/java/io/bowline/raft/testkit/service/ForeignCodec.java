@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.service;
 import io.bowline.raft.model.Codec;
 import java.nio.ByteBuffer;
 
-/** A codec as one machine has it: foreign code, which may do anything. */
+/** Wraps a codec to inject one machine's user-code faults into its calls. */
 public record ForeignCodec<T>(Codec<T> codec, ForeignCode foreign, Seam encodes, Seam decodes)
     implements Codec<T> {
   public static <T> ForeignCodec<T> ofCommands(Codec<T> codec, ForeignCode foreign) {

@@ -4,30 +4,30 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare faults of an embedder's code. */
+/** Coverage points for faults in user code. */
 public enum ForeignMark implements Mark {
   /** A codec threw on a node. */
   CODEC_THREW(FaultArea.FOREIGN),
-  /** A state machine threw while it applied. */
+  /** A state machine threw from {@code apply}. */
   APPLY_THREW(FaultArea.FOREIGN),
-  /** A state machine threw when it was asked. */
+  /** A state machine threw from {@code query}. */
   QUERY_THREW(FaultArea.FOREIGN),
-  /** A state machine threw when its state was asked for, or written. */
+  /** A state machine threw while taking or writing a snapshot. */
   SNAPSHOT_THREW(FaultArea.FOREIGN),
-  /** A state machine threw when it was given a state. */
+  /** A state machine threw from {@code restore}. */
   RESTORE_THREW(FaultArea.FOREIGN, FaultArea.NODE),
   /** A listener threw. */
   LISTENER_THREW(FaultArea.FOREIGN),
-  /** A sink of figures threw. */
+  /** A metrics sink threw. */
   METRICS_THREW(FaultArea.FOREIGN),
-  /** What was chained to a future threw. */
+  /** A callback attached to a future threw. */
   CALLBACK_THREW(FaultArea.FOREIGN),
-  /** The executor of callbacks refused a task. */
+  /** The callback executor rejected a task. */
   CALLBACK_REJECTED(FaultArea.FOREIGN),
-  /** Foreign code left its thread interrupted. */
+  /** User code left its thread interrupted. */
   FOREIGN_INTERRUPTED(FaultArea.FOREIGN);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<FaultArea> needs;
 
   ForeignMark(FaultArea... needs) {

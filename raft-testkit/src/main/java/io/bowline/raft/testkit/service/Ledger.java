@@ -13,22 +13,22 @@ import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
 /**
- * The simulator's own application: counters, each with the chain of what was added, so that what is
- * applied twice, left out or exchanged shows in the next answer.
+ * The simulator's built-in service. Each account has a sum and a hash chain of its commands, so a
+ * duplicated, lost or reordered command changes the next reply.
  */
 public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
   static final int ACCOUNTS = 8;
 
-  /** Of a command, encoded. */
+  /** Maximum size of an encoded command, in bytes. */
   public static final int MOST_BYTES = 4_096;
 
   private static final int MOST_PADDING = 4_000;
   private static final int MOST_FILLING = 600_000;
 
-  /** So many commands in a row are of one kind. */
+  /** Number of consecutive commands that share a size distribution. */
   private static final int STRETCH = 64;
 
-  /** It keeps nothing itself: its replicas do. */
+  /** Creates the service. All state is in its replicas. */
   public Ledger() {}
 
   @Override
@@ -48,7 +48,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
 
   @Override
   public LedgerOp command(RandomGenerator random, long serial) {
-    boolean manyAreLarge = serial / STRETCH % 8 == 4; // so that windows and segments are met
+    boolean manyAreLarge = serial / STRETCH % 8 == 4; // fills send windows and log segments
     int padding = manyAreLarge || random.nextInt(8) == 0 ? random.nextInt(MOST_PADDING) : 0;
     return new LedgerOp(serial, account(random), 1 + random.nextInt(100), padding);
   }
@@ -58,7 +58,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     return new LedgerOp(0, account(random), 0, 0);
   }
 
-  /** Half of all calls meet at one account. */
+  /** Sends half of all calls to account 0 to create contention. */
   private static int account(RandomGenerator random) {
     return random.nextBoolean() ? 0 : random.nextInt(ACCOUNTS);
   }
@@ -68,7 +68,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     return new LedgerModel();
   }
 
-  /** The state on one node in one life. */
+  /** The state machine of one node process. */
   private static final class Machine implements Replica<LedgerOp, LedgerAnswer>, Snapshottable {
     private final LedgerAnswer[] accounts = new LedgerAnswer[ACCOUNTS];
     private long stateHash;
@@ -112,11 +112,12 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
         stateHash += mark(i, accounts[i]) - mark(i, LedgerAnswer.EMPTY);
       }
       if (!Arrays.equals(state.readAllBytes(), filling(accounts[0]))) {
-        throw new IllegalStateException("the state is not what was written");
+        throw new IllegalStateException(
+            "the restored snapshot's padding differs from what was written");
       }
     }
 
-    /** Now and then a snapshot has several chunks. */
+    /** Pads about one snapshot in eight, so that some span several chunks. */
     private static byte[] filling(LedgerAnswer account) {
       long drawn = Prng.mix(account.chain());
       byte[] filling = new byte[drawn % 8 == 0 ? (int) ((drawn >>> 33) % MOST_FILLING) : 0];

@@ -5,11 +5,11 @@ import io.bowline.raft.testkit.simulation.Prng;
 import java.nio.ByteBuffer;
 
 /**
- * An answer of the simulated service.
+ * A reply from the {@link Ledger}: the state of one account.
  *
- * @param sum of all that was added to the account
- * @param chain of the serials that were added, in their order: an append-only list in eight bytes,
- *     which shows what was applied twice, left out or exchanged
+ * @param sum the total added to the account
+ * @param chain a hash chain of the applied commands' serials, which reveals duplicated, lost or
+ *     reordered commands
  */
 public record LedgerAnswer(long sum, long chain) {
   public static final LedgerAnswer EMPTY = new LedgerAnswer(0, 0);
@@ -35,7 +35,7 @@ public record LedgerAnswer(long sum, long chain) {
     return Prng.mix(chain + serial);
   }
 
-  /** The way back: mixing loses nothing. */
+  /** Inverts {@link #chainAfter}, which is possible because the hash is a bijection. */
   static long chainBefore(long chain, long serial) {
     return Prng.unmix(chain) - serial;
   }

@@ -13,20 +13,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which list of serials each chain of one account stands for, read out of the answers: the answer
- * to a command names the chain before it, and commands of unknown outcome fill what is left open. A
- * tree, for answers that contradict each other name two commands behind the same chain.
+ * Reconstructs one account's command order from the hash chains in its replies. Each command's
+ * reply determines the preceding chain value, and commands with unknown outcomes are tried in the
+ * gaps. The result is a tree, because contradictory replies give one value two successors.
  */
 final class LedgerChains {
   private static final int MOST_TRIES = 200_000;
 
-  /** The list before the last command, and its length with that command. */
+  /** A chain value's predecessor, and the number of commands that the value covers. */
   private record Link(long before, int length) {}
 
   private final Map<Long, Link> links = new LinkedHashMap<>();
   private final Map<Long, List<Long>> answered = new LinkedHashMap<>();
   private final Set<Long> wanted = new LinkedHashSet<>();
-  private final long[] candidates; // of unknown outcome
+  private final long[] candidates; // serials of commands with unknown outcomes
   private final boolean[] taken;
   private final long[] path;
   private final Set<Long> serials = new LinkedHashSet<>();
@@ -59,7 +59,7 @@ final class LedgerChains {
     fill();
   }
 
-  /** Follows the answers from chains that are known. */
+  /** Links all chain values that replies connect to the given known values. */
   private void grow(List<Long> from) {
     Deque<Long> ends = new ArrayDeque<>(from);
     while (!ends.isEmpty()) {
@@ -77,7 +77,10 @@ final class LedgerChains {
     return known != null && links.putIfAbsent(chain, new Link(before, known.length() + 1)) == null;
   }
 
-  /** Fills gaps: one command whatever it was answered, or a few of unknown outcome. */
+  /**
+   * Tries to bridge each gap with any single command, or with a sequence of commands of unknown
+   * outcome.
+   */
   private void fill() {
     List<Long> ends = new ArrayList<>(links.keySet());
     for (int i = 0; i < ends.size() && !isComplete(); i++) {
@@ -106,7 +109,10 @@ final class LedgerChains {
     return false;
   }
 
-  /** All ways of open commands from that chain on, the one behind the {@code depth} taken. */
+  /**
+   * Tries all sequences of unused unknown-outcome commands from {@code chain}, with {@code depth}
+   * commands already chosen.
+   */
   private void fill(long end, long chain, int depth) {
     for (int i = 0; i < candidates.length; i++) {
       if (tries > MOST_TRIES) {
@@ -139,10 +145,9 @@ final class LedgerChains {
   }
 
   /**
-   * The one list that has all these chains on its way, as the chains from the empty one to the last
-   * of them.
+   * Returns the path from the empty chain that passes through all given chain values.
    *
-   * @return {@code null} if there is none
+   * @return {@code null} if there is no such path
    */
   @Nullable List<Long> through(Set<Long> chains) {
     long longest = 0;

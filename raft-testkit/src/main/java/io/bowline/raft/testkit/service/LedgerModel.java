@@ -8,13 +8,13 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The ledger, asked one thing after the other: its accounts are independent. */
+/** The sequential model of the {@link Ledger}, partitioned by account. */
 public final class LedgerModel
     implements Model<LedgerModel.State, Request<LedgerOp>, LedgerAnswer> {
   /**
-   * An account.
+   * The state of one account.
    *
-   * @param count of what was added to it
+   * @param count the number of commands applied to it
    */
   record State(LedgerAnswer answer, int count) {}
 
@@ -52,13 +52,16 @@ public final class LedgerModel
     return output == null || output.equals(after.answer()) ? after : null;
   }
 
-  /** A chain stands for a list of serials: which one, the answers tell. */
+  /** Reconstructs the command order from the hash chains in the replies. */
   @Override
   public LedgerModel informed(List<Operation<Request<LedgerOp>, LedgerAnswer>> history) {
     return new LedgerModel(new LedgerChains(history));
   }
 
-  /** Up to the longest list that was seen there is one way, or none if two lists contradict. */
+  /**
+   * Accepts only states on or beyond the longest observed chain, and no state if two chains
+   * conflict.
+   */
   @Override
   public Predicate<State> reachable(List<LedgerAnswer> outputs) {
     if (chains == null) {

@@ -4,12 +4,12 @@ import io.bowline.raft.model.Codec;
 import java.nio.ByteBuffer;
 
 /**
- * A command or a query of the ledger.
+ * A command or query of the {@link Ledger}.
  *
- * @param serial of the request, from 1, over all clients; a retry keeps it
- * @param account which of the counters
- * @param amount what is added
- * @param padding bytes that stand for a larger command
+ * @param serial the request number, counted from 1 across all clients; a retry keeps it
+ * @param account the account number
+ * @param amount the amount to add
+ * @param padding the number of extra bytes, to simulate a larger command
  */
 public record LedgerOp(long serial, int account, long amount, int padding) {
   static final Codec<LedgerOp> CODEC =

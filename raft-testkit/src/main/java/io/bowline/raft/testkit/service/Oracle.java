@@ -8,8 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The model's state at each index of the log: every state that a key ever had, so that an answer
- * can be checked as of the index that it names.
+ * Keeps every version of the model's state, so that a reply can be checked against the state at its
+ * log index. Not thread-safe.
  */
 public final class Oracle<S, C, R> {
   /** The state of a key from some entry on. */
@@ -22,7 +22,7 @@ public final class Oracle<S, C, R> {
     this.model = model;
   }
 
-  /** None if the application has no model. */
+  /** Returns an oracle for the model, or {@code null} if the model is null. */
   public static <C, R> @Nullable Oracle<?, C, R> of(@Nullable Model<?, Request<C>, R> model) {
     return model == null ? null : capture(model);
   }
@@ -32,9 +32,9 @@ public final class Oracle<S, C, R> {
   }
 
   /**
-   * A command took effect at an index behind all before it.
+   * Applies a command to the model. Indexes must increase from call to call.
    *
-   * @return whether the reply is what it must be
+   * @return whether the model allows the reply
    */
   public boolean applied(long index, Request<C> command, R reply) {
     List<Version<S>> versions = keys.computeIfAbsent(model.key(command), k -> new ArrayList<>());
@@ -47,12 +47,12 @@ public final class Oracle<S, C, R> {
     return true;
   }
 
-  /** Whether a query may be answered so, as of that index. */
+  /** Whether the model allows this reply to the query at the index. */
   public boolean mayAnswer(long index, Request<C> query, R reply) {
     return model.step(stateAt(model.key(query), index), query, reply) != null;
   }
 
-  /** For a failure: the model's state as of that index, and what it answers there. */
+  /** Describes the model's state and expected reply at the index, for a failure message. */
   public String describe(long index, Request<C> request) {
     S state = stateAt(model.key(request), index);
     R expected = model.expected(state, request);

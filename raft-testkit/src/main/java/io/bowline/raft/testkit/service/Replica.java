@@ -8,27 +8,28 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine on one simulated node, from one start of its process to the next: the machine
- * that ships, and what the simulator may ask of it. Called on the simulation's thread.
+ * The state machine of one simulated node, with hooks that let the simulator check its state.
+ * Called only on the simulation thread.
  *
- * @param <C> a command or query
- * @param <R> a reply
+ * @param <C> the command and query type
+ * @param <R> the reply type
  */
 public interface Replica<C, R> extends StateMachine<C, R> {
   /**
-   * A hash of the whole state, asked after each reply: nodes that have applied the same must have
-   * the same, so no identity hash and no order of a hash map may enter.
+   * Returns a hash of the entire state; called after each reply. Nodes that have applied the same
+   * commands must return the same hash, so do not use identity hash codes or hash map iteration
+   * order.
    *
-   * @return by default 0: then replies alone are compared
+   * @return 0 by default, in which case only replies are compared
    */
   default long stateHash() {
     return 0;
   }
 
   /**
-   * What must hold in each state, looked at after each reply and whenever a query was answered.
+   * Checks the service's invariants. Called after each command and query.
    *
-   * @throws AssertionError or any other exception if it does not: the run fails
+   * @throws AssertionError if an invariant is violated; this or any other exception fails the run
    */
   default void checkInvariant() {}
 
@@ -49,7 +50,7 @@ public interface Replica<C, R> extends StateMachine<C, R> {
    * Wraps a state machine. The replica implements {@link io.bowline.raft.Snapshottable} or {@link
    * io.bowline.raft.DurableState} if the machine does.
    *
-   * @param machine what ships
+   * @param machine the state machine under test
    * @param hash as {@link #stateHash()}
    * @param invariant as {@link #checkInvariant()}
    */

@@ -1,11 +1,11 @@
 package io.bowline.raft.testkit.service;
 
 /**
- * One request of a client: a command, which is replicated, or a query, which changes nothing.
+ * A client request: a replicated command or a read-only query.
  *
- * @param value what is asked
+ * @param value the command or query
  * @param query whether it is a query
- * @param <C> the embedder's commands and queries
+ * @param <C> the command and query type
  */
 public record Request<C>(C value, boolean query) {
   @Override

@@ -1,29 +1,29 @@
 package io.bowline.raft.testkit.service;
 
-/** Where a node, or a client, calls code that is not the library's. */
+/** An extension point at which a node or client calls user code. */
 public enum Seam {
-  /** A command or query becomes bytes. */
+  /** Encoding a command or query. */
   ENCODE_COMMAND,
-  /** Bytes become a command or query. */
+  /** Decoding a command or query. */
   DECODE_COMMAND,
-  /** A reply becomes bytes. */
+  /** Encoding a reply. */
   ENCODE_REPLY,
-  /** Bytes become a reply. */
+  /** Decoding a reply. */
   DECODE_REPLY,
-  /** The state machine is given committed commands. */
+  /** Applying committed commands. */
   APPLY,
-  /** The state machine is asked. */
+  /** Querying the state machine. */
   QUERY,
-  /** The state machine is asked for its state. */
+  /** Taking a snapshot. */
   SNAPSHOT,
-  /** The state is written down. */
+  /** Writing a snapshot. */
   WRITE_SNAPSHOT,
-  /** The state machine is given a state. */
+  /** Restoring a snapshot. */
   RESTORE,
-  /** A listener hears of the node. */
+  /** Notifying a listener. */
   LISTENER,
-  /** A sink is told a figure. */
+  /** Reporting a metric. */
   METRICS,
-  /** What somebody has chained to a future. */
+  /** Running a callback attached to a future. */
   CALLBACK
 }

@@ -6,8 +6,8 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.nio.ByteBuffer;
 
 /**
- * The application's commands with the serial of the request before them, so that a command can be
- * told from another with the same content. One for each run, one thread.
+ * Prefixes each encoded command with its request's serial number, so that checkers can distinguish
+ * commands with equal content. Each run has its own instance. Not thread-safe.
  */
 public final class SerialCodec<C> implements Codec<C> {
   private final Simulation simulation;
@@ -23,35 +23,34 @@ public final class SerialCodec<C> implements Codec<C> {
     this.plain = plain;
   }
 
-  /** Whose request is encoded next. */
+  /** Sets the serial number of the next request to encode. */
   public void serial(long next) {
     serial = next;
   }
 
-  /** The next one is larger by so many bytes. */
+  /** Adds this many padding bytes to the next encoded request. */
   public void pad(int bytes) {
     padding = bytes;
   }
 
-  /** How long the last one became; a query that stays in its process is not encoded. */
+  /** Returns the size in bytes of the last encoded request. Local queries are not encoded. */
   public int lastLength() {
     return lastLength;
   }
 
-  /** The serial of what was decoded last. */
+  /** Returns the serial number of the last decoded request. */
   public long decodedSerial() {
     return decodedSerial;
   }
 
-  /** Of all its bytes. */
+  /** Returns the checksum of all bytes of the last decoded request. */
   public long decodedChecksum() {
     return decodedChecksum;
   }
 
   /**
-   * Fills up a larger command from there on. Each command is filled otherwise, and never with
-   * zeros: what is written over the same, or over nothing, looks on a disk as if nothing were
-   * written.
+   * Pads the command with a nonzero pattern derived from its serial. With zeros or a fixed pattern,
+   * a lost disk write could look like a successful one.
    */
   static void fill(byte[] command, int from, long serial) {
     long pattern = Prng.mix(serial) | 0x0101_0101_0101_0101L;

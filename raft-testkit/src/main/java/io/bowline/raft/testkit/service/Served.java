@@ -13,40 +13,43 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the replies
  */
 public interface Served<C, R> {
-  /** As it will be in production: each command and query is encoded and decoded. */
+  /** Returns the codec for commands and queries. Use the production codec. */
   Codec<C> commands();
 
-  /** Equal replies must have equal bytes: that is how they are compared. */
+  /**
+   * Returns the reply codec. Equal replies must encode to equal bytes, because the bytes are
+   * compared.
+   */
   Codec<R> replies();
 
-  /** A new and empty state machine, for one life of one node. */
+  /** Creates an empty state machine for a starting node. */
   Replica<C, R> replica();
 
   /**
-   * What a client asks for next.
+   * Generates a client's next command.
    *
-   * @param random decides it, and nothing else does
-   * @param serial of the request, from 1, over all clients of the run
+   * @param random the only permitted source of randomness
+   * @param serial the request number, counted from 1 across all clients of the run
    */
   C command(RandomGenerator random, long serial);
 
   /**
-   * What a client asks without changing anything.
+   * Generates a client's next read-only query.
    *
-   * @param random decides it, and nothing else does
-   * @return {@code null} (the default) if there are no queries: a command is asked instead
+   * @param random the only permitted source of randomness
+   * @return {@code null} (the default) if the service has no queries; the client then sends a
+   *     command
    */
   default @Nullable C query(RandomGenerator random) {
     return null;
   }
 
   /**
-   * What the service does if it is asked one thing after the other. With it each answer is checked
-   * where the log has its place, and on a share of the seeds the history that clients saw is
-   * searched for an order that explains it, without looking into the nodes.
+   * Returns the service's sequential specification. The simulator checks each reply against it at
+   * the reply's log index, and on some seeds also checks the client history for linearizability.
    *
-   * @return {@code null} (the default) if there is none: then replicas are compared with each other
-   *     and the invariant is looked at
+   * @return {@code null} (the default) if there is no model; replicas are then only compared with
+   *     each other and checked against their invariant
    */
   default @Nullable Model<?, Request<C>, R> model() {
     return null;

@@ -1,11 +1,10 @@
 /**
- * What is under test, as the simulator sees it: a state machine, what clients ask of it and what
- * its answers must be; the simulator's own one; and what an embedder's code does when it fails.
- * Begin with {@code Served}.
+ * Owns the simulator's view of a service under test: its state machine, requests and expected
+ * replies. Also contains the built-in ledger service and fault injection for user code. Start with
+ * {@code Served}.
  *
- * <p>An embedder meets {@code Served}, {@code Replica}, {@code Request} and {@code ClientCall};
- * what else is public here is so for the other packages of the testkit only, and may change with
- * each release.
+ * <p>Applications need only {@code Served}, {@code Replica}, {@code Request} and {@code
+ * ClientCall}. The other public types exist for the testkit's own use.
  */
 @NullMarked
 package io.bowline.raft.testkit.service;

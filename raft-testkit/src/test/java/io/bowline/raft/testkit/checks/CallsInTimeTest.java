@@ -14,7 +14,10 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A call ends within what its caller asked for; a machine that stands still has no clock. */
+/**
+ * Tests the check that calls complete within their timeout, excluding pauses of the caller's
+ * machine.
+ */
 class CallsInTimeTest {
   private final Simulation simulation = new Simulation(1);
   private final CheckedCallHistory<LedgerOp, LedgerAnswer> history =
@@ -38,7 +41,7 @@ class CallsInTimeTest {
     assertThatThrownBy(() -> endAfter(call, Duration.ofSeconds(4)))
         .isInstanceOf(SimulationFailure.class)
         .hasMessageContaining("ENDS_IN_TIME")
-        .hasMessageContaining("took 4.0 s of 2.0 s");
+        .hasMessageContaining("took 4.0 s, but its timeout is 2.0 s");
   }
 
   @Test

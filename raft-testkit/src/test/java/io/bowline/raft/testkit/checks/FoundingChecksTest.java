@@ -10,7 +10,7 @@ import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.simulation.Prng;
 import org.junit.jupiter.api.Test;
 
-/** Each check of how a group is founded is seen to fail, and the nearest legal case to pass. */
+/** Tests that each bootstrap check detects a violation and accepts the closest legal case. */
 class FoundingChecksTest {
   private final GhostGroup group = GhostGroup.beforeItsFounding(3);
   private final Membership record = group.record();
@@ -20,9 +20,7 @@ class FoundingChecksTest {
     group.on(slot).founded(Founding.complete(founding));
   }
 
-  /**
-   * The record of the directories of now, of which one is not the one that {@code record} names.
-   */
+  /** Replaces the node's disk and returns a bootstrap record with its new incarnation. */
   private Membership recordWithout(int slot) {
     group.on(slot).replaceByAnEmptyDisk();
     return group.record();
@@ -47,7 +45,7 @@ class FoundingChecksTest {
 
     assertSeen("FOUNDED_ONCE", () -> completes(1, other));
     group.on(1).replaceByAnEmptyDisk();
-    Membership afterIt = recordWithout(0); // nobody lives that was complete under another one
+    Membership afterIt = recordWithout(0); // no replica with the old record remains
     completes(2, afterIt);
   }
 
@@ -70,11 +68,11 @@ class FoundingChecksTest {
     assertThat(foundings.mayLose(1)).isTrue();
 
     group.on(1).replaceByAnEmptyDisk();
-    assertThat(foundings.mayLose(1)).isTrue(); // it has written nothing again
+    assertThat(foundings.mayLose(1)).isTrue(); // the new replica has written no record
     assertThat(foundings.mayLose(2)).isFalse();
-    assertThat(foundings.staysOut(1)).isFalse(); // it may still be in another record
+    assertThat(foundings.staysOut(1)).isFalse(); // a new record could still include it
 
-    group.on(0).founded(Founding.complete(record)); // by answers that were on their way
+    group.on(0).founded(Founding.complete(record)); // using replies sent before the disk was lost
     assertThat(foundings.staysOut(1)).isTrue();
     assertThat(foundings.staysOut(2)).isFalse();
     assertThat(foundings.mayLose(1)).isFalse();
@@ -120,7 +118,7 @@ class FoundingChecksTest {
         .hasMessageContaining("does not name it");
   }
 
-  /** As the operator's list is: no directory of it is known. */
+  /** Returns a bootstrap state without incarnations, like the operator's initial member list. */
   private static Founding unnamed() {
     return Founding.complete(GhostGroup.membership(3));
   }
@@ -146,7 +144,7 @@ class FoundingChecksTest {
     group.on(0).founded(Founding.written(record));
     completes(1, record);
     assertSeen(
-        "FOUNDED_FIRST", () -> group.on(0).votes(1, 0)); // that another one is, is not enough
+        "FOUNDED_FIRST", () -> group.on(0).votes(1, 0)); // another node's completion is not enough
     completes(0, record);
 
     group.on(0).votes(1, 0);
@@ -165,7 +163,7 @@ class FoundingChecksTest {
   void whoIsFencedThoughItIsNoCopyIsSeen() {
     completes(0, record);
     completes(1, record);
-    group.protocol.spoilt(1); // as whoever brings a copy back says
+    group.protocol.spoilt(1); // as the fault that restores a disk copy does
 
     assertSeen("COPY_FENCED", () -> group.on(0).fenced());
     group.on(1).fenced();

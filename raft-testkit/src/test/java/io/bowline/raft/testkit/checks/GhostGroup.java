@@ -35,8 +35,8 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storages of a group and the checks that look on, without any node: what nodes would do is
- * done by hand, rightly or wrongly, so that each check is seen to pass and to fail.
+ * A group's storage and checkers without running nodes. Tests perform the nodes' actions directly,
+ * correctly or incorrectly, to make each check pass and fail.
  */
 public final class GhostGroup {
   private static final Path DIRECTORY = Path.of("/data/group");
@@ -72,7 +72,7 @@ public final class GhostGroup {
     }
   }
 
-  /** All that may still take that record write it, which is the barrier before it is complete. */
+  /** Writes the bootstrap record on every replica that has not completed bootstrap. */
   void allWrite(Membership record) {
     for (Machine machine : machines) {
       if (!protocol.foundings().isComplete(machine.slot)) {
@@ -81,12 +81,12 @@ public final class GhostGroup {
     }
   }
 
-  /** Each has opened its directory, and nobody has written a record. */
+  /** Creates a group whose storage is open but has no bootstrap record. */
   static GhostGroup beforeItsFounding(int nodes) {
     return new GhostGroup(nodes, 1, false);
   }
 
-  /** The initial membership with the directories of now. */
+  /** Returns the initial membership with the current incarnations. */
   Membership record() {
     Membership named = membership(machines.size());
     for (Machine machine : machines) {
@@ -101,14 +101,14 @@ public final class GhostGroup {
     return machines.get(slot);
   }
 
-  /** What runs must end with that check. */
+  /** Asserts that the action fails the named check. */
   public static void assertSeen(String check, ThrowingCallable wrong) {
     assertThat(catchThrowable(wrong))
         .isInstanceOfSatisfying(
             SimulationFailure.class, failure -> assertThat(failure.check()).isEqualTo(check));
   }
 
-  /** Commands of one term whose content is that number. */
+  /** Builds a batch of commands in one term, each with the one-byte payload {@code content}. */
   public static EntryBatch commands(long first, long term, int count, int content) {
     EntryBatch.Builder builder =
         EntryBatch.builder(new EntryId(first, term), count, count, 1_000 + term);
@@ -118,7 +118,7 @@ public final class GhostGroup {
     return builder.build();
   }
 
-  /** Some directory of that node. */
+  /** Returns a replica of the node with an arbitrary incarnation. */
   static Peer peer(int slot) {
     return new Peer(Names.id(slot), new Incarnation(0, slot));
   }
@@ -138,12 +138,12 @@ public final class GhostGroup {
         .build();
   }
 
-  /** That node says so on the wire; the promises are checked, and who leads is known. */
+  /** Reports to the checkers that the node sent the message. */
   void says(int slot, Message message) {
     protocol.sent(slot, (slot + 1) % machines.size(), message);
   }
 
-  /** It asks for votes, and all others' reach it. */
+  /** Makes the node campaign and receive the votes of all other nodes. */
   void elects(int slot, long term) {
     VoteTally votes = protocol.elections().votes();
     votes.asks(slot, term);
@@ -155,7 +155,7 @@ public final class GhostGroup {
     }
   }
 
-  /** Its ballot is its own vote, it was elected and has sent the first heartbeat of its term. */
+  /** Elects the node, saves its own vote and sends its first heartbeat. */
   void leads(int slot, long term) {
     elects(slot, term);
     on(slot).votes(term, slot);
@@ -206,12 +206,12 @@ public final class GhostGroup {
 
     RaftStorage storage() {
       if (storage == null) {
-        throw new IllegalStateException("open comes first");
+        throw new IllegalStateException("call open() first");
       }
       return storage;
     }
 
-    /** As a start of the node does. */
+    /** Opens the storage as a starting node would. */
     void open() {
       try {
         var place =
@@ -228,7 +228,7 @@ public final class GhostGroup {
       }
     }
 
-    /** Its founding is that from now on. */
+    /** Saves the bootstrap state. */
     void founded(Founding founding) {
       try {
         storage().saveFounding(founding);
@@ -237,7 +237,7 @@ public final class GhostGroup {
       }
     }
 
-    /** It remembers the start of the node in that slot, then hears a message of it. */
+    /** Saves the sender's boot ID and then delivers its message. */
     void hears(int from, Message message) {
       Identity theirs = on(from).storage().identity();
       try {
@@ -248,10 +248,10 @@ public final class GhostGroup {
       protocol.received(from, slot, false, message);
     }
 
-    /** A counted peer has told it that it is a copy. */
+    /** Fences the replica, as if a peer had identified it as a restored copy. */
     void fenced() {
       try {
-        storage().fence("a later start of it was heard");
+        storage().fence("a peer has seen a later boot ID");
       } catch (StorageException e) {
         throw new AssertionError(e);
       }
@@ -267,7 +267,7 @@ public final class GhostGroup {
       disk.powerCut(0);
     }
 
-    /** Another directory in its place, which has forgotten all and is not founded. */
+    /** Restarts the machine with an empty disk and a new incarnation that is not bootstrapped. */
     void replaceByAnEmptyDisk() {
       powerCut();
       disk.replaceWith(new SimulatedDisk(new Prng(0), SimulatedDisk.FORCE_AT_ONCE));
@@ -277,18 +277,18 @@ public final class GhostGroup {
       open();
     }
 
-    /** From now on no force completes. */
+    /** Blocks all further fsyncs. */
     void hold() {
       holds = true;
     }
 
-    /** The oldest that is held completes, no other. */
+    /** Completes only the oldest blocked fsync. */
     void releaseOne() {
       forces.remove(0).run();
       forces.remove(0).run();
     }
 
-    /** All that are held complete, and those that follow. */
+    /** Completes all blocked fsyncs and stops blocking. */
     void release() {
       holds = false;
       while (!forces.isEmpty()) {
@@ -320,7 +320,7 @@ public final class GhostGroup {
       return lastFailure != null;
     }
 
-    /** What another start would read from the disk alone. */
+    /** Checks that recovery without the page cache returns the same state. */
     void requireDurableRecovery() {
       checks.requireDurableRecovery(DIRECTORY, OPTIONS);
     }

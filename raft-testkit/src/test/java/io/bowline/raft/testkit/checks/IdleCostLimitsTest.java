@@ -6,9 +6,9 @@ import io.bowline.raft.testkit.cluster.NodeSettings;
 import io.bowline.raft.testkit.simulation.Spent;
 import org.junit.jupiter.api.Test;
 
-/** Each thing that a node may spend at rest has a bound that is met and not passed. */
+/** Tests each resource limit of an idle node at and just above its boundary. */
 class IdleCostLimitsTest {
-  /** Two seconds of 100 ms between heartbeats, and two peers. */
+  /** Limits for two seconds with two peers and a heartbeat interval of 100 ms. */
   private final IdleCostLimits costs =
       IdleCostLimits.of(2_000_000_000L, 2, 1, NodeSettings.calm().bounds());
 
@@ -18,25 +18,28 @@ class IdleCostLimitsTest {
 
     assertThat(costs.excess(most)).isNull();
     assertThat(costs.excess(new Spent(0, 0, 0, 0, 45, 0, 0, 0, 0)))
-        .isEqualTo("45 messages of its own, and 44 have a reason");
+        .isEqualTo("45 requests, above the limit of 44");
     assertThat(costs.excess(new Spent(0, 0, 0, 0, 44, 0, 44 * 128 + 1, 0, 0))).contains("bytes");
     assertThat(costs.excess(new Spent(0, 31, 44, 0, 44, 0, 0, 0, 0))).contains("31 wake-ups");
-    assertThat(costs.excess(new Spent(93, 0, 44, 0, 44, 0, 0, 0, 0))).contains("93 turns");
+    assertThat(costs.excess(new Spent(93, 0, 44, 0, 44, 0, 0, 0, 0)))
+        .contains("93 loop iterations");
   }
 
   @Test
   void aFollowerAnswersAndSleeps() {
     assertThat(costs.excess(new Spent(60, 8, 20, 0, 0, 20, 20 * 128, 0, 0))).isNull();
-    assertThat(costs.excess(new Spent(0, 0, 20, 0, 0, 22, 0, 0, 0))).isNull(); // asked before
+    // two requests arrived before the observation
+    assertThat(costs.excess(new Spent(0, 0, 20, 0, 0, 22, 0, 0, 0))).isNull();
     assertThat(costs.excess(new Spent(0, 0, 20, 0, 0, 23, 0, 0, 0))).contains("23 answers");
     assertThat(costs.excess(new Spent(0, 9, 20, 0, 0, 20, 0, 0, 0))).contains("9 wake-ups");
-    assertThat(costs.excess(new Spent(84, 0, 0, 40, 0, 0, 0, 0, 0))).isNull(); // connected anew
-    assertThat(costs.excess(new Spent(0, 0, 0, 41, 0, 0, 0, 0, 0))).contains("41 words");
+    assertThat(costs.excess(new Spent(84, 0, 0, 40, 0, 0, 0, 0, 0))).isNull(); // reconnects
+    assertThat(costs.excess(new Spent(0, 0, 0, 41, 0, 0, 0, 0, 0)))
+        .contains("41 handshake messages");
   }
 
   @Test
   void nothingIsWrittenAndNothingIsRead() {
-    assertThat(costs.excess(new Spent(0, 0, 0, 0, 0, 0, 0, 1, 0))).contains("1 forces");
+    assertThat(costs.excess(new Spent(0, 0, 0, 0, 0, 0, 0, 1, 0))).contains("1 fsyncs");
     assertThat(costs.excess(new Spent(0, 0, 0, 0, 0, 0, 0, 0, 1))).contains("1 read-backs");
   }
 

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/** A leader that lost its quorum may lead on for an election timeout, and no longer. */
+/** Tests the check that a leader steps down within an election timeout of losing its quorum. */
 class LeaderStepDownChecksTest {
   private static final Duration HEARTBEAT = Duration.ofMillis(100);
 

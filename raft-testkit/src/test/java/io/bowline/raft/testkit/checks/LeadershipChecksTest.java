@@ -22,8 +22,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Promises, leases, questions and hand-overs, each broken by hand, beside the nearest case that is
- * legal.
+ * Tests that the lease, ReadIndex and leadership transfer checks detect violations and accept the
+ * closest legal cases.
  */
 class LeadershipChecksTest {
   private static final long SECOND = 1_000_000_000L;
@@ -64,7 +64,7 @@ class LeadershipChecksTest {
     say(1, 0, new Message.HeartbeatReply(Names.id(1), 1, 1, round, 0, false, promised));
   }
 
-  /** The first two nodes hold a membership with leases, in which the second one is preferred. */
+  /** Writes a membership on n1 and n2 that enables leases and gives n2 a higher priority. */
   private void leasesAndAPriority() {
     Membership record = group.record();
     List<Member> members = new ArrayList<>(record.members());
@@ -149,7 +149,7 @@ class LeadershipChecksTest {
     Message answer = new Message.ReadIndexReply(Names.id(0), 1, 7, 1);
     say(0, 1, new Message.Heartbeat(Names.id(0), 1, 1, 1, 0, 0));
     pass(1);
-    say(2, 0, new Message.ReadIndex(Names.id(2), 0, 7)); // says nothing of the leader's term
+    say(2, 0, new Message.ReadIndex(Names.id(2), 0, 7)); // an older term cannot confirm the leader
     say(1, 0, new Message.HeartbeatReply(Names.id(1), 1, 1, 1));
     assertSeen("QUESTION_CONFIRMED", () -> say(0, 2, answer));
 

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The checks of changes of the membership, each broken by hand; n1 leads n1, n2 and n3. */
+/** Violates each membership change check in a group of n1 (the leader), n2 and n3. */
 class MembershipChangeChecksTest {
   private static final NodeId N2 = Names.id(1);
   private static final NodeId N3 = Names.id(2);
@@ -59,7 +59,9 @@ class MembershipChangeChecksTest {
     group.protocol.committed(0, 1);
   }
 
-  /** The founders in these roles; the last ones are left out if there are fewer. */
+  /**
+   * Returns the initial members with the given roles, omitting members for which no role is given.
+   */
   private Membership as(Role... roles) {
     return new Membership(
         IntStream.range(0, roles.length)
@@ -110,7 +112,7 @@ class MembershipChangeChecksTest {
     contact.received(slot, 0, false, new Message.HeartbeatReply(Names.id(slot), 1, 1, 1));
   }
 
-  // Which membership may follow which.
+  // Legal transitions.
 
   @Test
   void votersChangeByWayOfAJointConfigurationOnly() {
@@ -190,7 +192,7 @@ class MembershipChangeChecksTest {
     contact.read(0, group.simulation.now());
   }
 
-  // Wishes.
+  // Operator requests.
 
   @Test
   void aChangeTouchesWhatWasAskedForAndNothingElse() {
@@ -264,7 +266,7 @@ class MembershipChangeChecksTest {
     checks.removed(2, 3);
   }
 
-  // Whether the group would go on serving.
+  // Availability after a change.
 
   /** n3 is a learner, and lacks an entry that was committed long ago. */
   private void aLearnerLags() {

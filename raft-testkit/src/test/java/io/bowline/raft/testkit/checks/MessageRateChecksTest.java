@@ -33,7 +33,7 @@ class MessageRateChecksTest {
   @Test
   void secondEarlyHeartbeatNeedsAReplyOrANewTerm() {
     sendHeartbeat(1);
-    sendHeartbeat(2); // a read came
+    sendHeartbeat(2); // a read may trigger one early round
 
     assertSeen("HEARTBEAT_DUE", () -> sendHeartbeat(3));
     checks.received(1, 0, false, replyTo(2));
@@ -48,7 +48,8 @@ class MessageRateChecksTest {
   @Test
   void replyWithoutARequestFails() {
     sendHeartbeat(1);
-    assertSeen("ANSWERED_ONCE", () -> checks.sent(1, 0, replyTo(1))); // it has not arrived
+    // the heartbeat has not arrived
+    assertSeen("ANSWERED_ONCE", () -> checks.sent(1, 0, replyTo(1)));
 
     MessageRateChecks others = new MessageRateChecks(simulation, new ConfiguredNodeLimits[2]);
     others.received(0, 1, false, new Message.Heartbeat(Names.id(0), 5, 1, 1, 0, 0));

@@ -14,7 +14,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Each promise is seen to be refused while the disk does not hold it, and to pass once it does. */
+/**
+ * Tests that sending a term, vote or acknowledgement is a violation until the underlying write is
+ * durable.
+ */
 class PersistBeforeSendChecksTest {
   private static final NodeId N1 = Names.id(0);
   private static final NodeId N2 = Names.id(1);
@@ -22,7 +25,10 @@ class PersistBeforeSendChecksTest {
 
   private final GhostGroup group = new GhostGroup(3);
 
-  /** Refused while its ballot waits for the force, and fine behind it. */
+  /**
+   * Asserts that the action is a violation before the term and vote are fsynced, and legal
+   * afterwards.
+   */
   private void waitsForTheBallot(int slot, Ballot ballot, Runnable promise) {
     group.on(slot).hold();
     group.on(slot).saves(ballot);
@@ -115,7 +121,7 @@ class PersistBeforeSendChecksTest {
     Message reply = new Message.HeartbeatReply(N2, 1, 1, 1);
 
     assertThat(group.on(1).hasFailed()).isTrue();
-    group.protocol.sent(1, 0, reply); // stages hear of it a moment later
+    group.protocol.sent(1, 0, reply); // allowed until the failure reaches all stages
     group.simulation.run(Duration.ofMillis(600));
     assertSeen("FENCE", () -> group.protocol.sent(1, 0, reply));
   }

@@ -15,11 +15,14 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import org.junit.jupiter.api.Test;
 
-/** Each check of commits, leaders and disks is seen to fail, and the nearest legal case to pass. */
+/**
+ * Tests that the commit, leader and durability checks detect violations and accept the closest
+ * legal cases.
+ */
 class ProtocolChecksTest {
   private final GhostGroup group = new GhostGroup(3);
 
-  /** n1 leads term 1; it and n2 hold 1 to 3 on their disks, and it has committed them. */
+  /** Makes n1 leader of term 1 and commits entries 1 to 3, which are durable on n1 and n2. */
   private void committedThreeOnTwo() {
     group.leads(0, 1);
     group.on(0).appends(1, 1, 3);
@@ -36,7 +39,8 @@ class ProtocolChecksTest {
     group.on(1).hold();
     group.on(1).appends(1, 1, 3);
 
-    assertSeen("COMMITTED_ON_QUORUM", () -> group.protocol.committed(0, 3)); // written, not forced
+    // written but not fsynced
+    assertSeen("COMMITTED_ON_QUORUM", () -> group.protocol.committed(0, 3));
     group.on(1).release();
 
     group.protocol.committed(0, 3);
@@ -52,7 +56,8 @@ class ProtocolChecksTest {
     }
     group.leads(1, 2);
 
-    assertSeen("COMMITTED_ON_QUORUM", () -> group.protocol.committed(1, 3)); // Figure 8
+    // Raft paper, figure 8
+    assertSeen("COMMITTED_ON_QUORUM", () -> group.protocol.committed(1, 3));
     group.on(1).appends(4, 2, 1);
     group.on(2).votes(2, 1);
     group.on(2).appends(4, 2, 1);
@@ -100,11 +105,14 @@ class ProtocolChecksTest {
     group.on(1).appends(4, 1, 2);
     group.on(1).votes(2, 2);
 
-    group.on(1).appends(4, 2, 1); // nobody has committed 4@1
+    group.on(1).appends(4, 2, 1); // 4@1 is uncommitted
     assertSeen("COMMITTED_STAYS", () -> group.on(1).appends(3, 2, 1));
   }
 
-  /** n1's 1@1 goes by n3's late entry of term 2, n2 commits it in term 3: n1 is in this term. */
+  /**
+   * n2 commits 1@1 in term 3. Then n1, in the given term, overwrites it with n3's delayed entry of
+   * term 2.
+   */
   private void committedInALaterTermThanItIsTruncatedIn(long term) {
     group.leads(0, 1);
     group.on(0).appends(1, 1, 1);
@@ -185,16 +193,16 @@ class ProtocolChecksTest {
     }
     group.on(1).powerCut();
     group.on(1).disk().replaceWith(copy);
-    group.on(1).open(); // its second start again
+    group.on(1).open(); // the copy reuses boot counter 2
 
     group.protocol.received(1, 0, true, beat);
     group.on(2).hears(1, beat);
     assertSeen("COPY_ACCEPTED", () -> group.protocol.received(1, 0, false, beat));
     group.on(0).powerCut();
-    group.on(0).open(); // and has it on its disk
+    group.on(0).open(); // the peer's boot ID survives the restart
     assertSeen("COPY_ACCEPTED", () -> group.protocol.received(1, 0, false, beat));
     group.on(0).replaceByAnEmptyDisk();
-    group.on(0).hears(1, beat); // another directory has heard nobody
+    group.on(0).hears(1, beat); // a new replica knows no earlier boot ID
   }
 
   @Test
@@ -217,7 +225,7 @@ class ProtocolChecksTest {
     SimulatedDisk copy = group.on(1).disk().onDisk(new Prng(3));
     group.on(1).powerCut();
     group.on(1).open();
-    group.on(0).hears(1, beat); // its second start
+    group.on(0).hears(1, beat); // the peer's second boot
     group.on(1).powerCut();
     group.on(1).disk().replaceWith(copy);
     for (int start = 2; start <= 4; start++) {
@@ -227,7 +235,7 @@ class ProtocolChecksTest {
     }
 
     group.on(1).replaceByAnEmptyDisk();
-    group.on(0).hears(1, beat); // another directory, in its first start
+    group.on(0).hears(1, beat); // the first boot of a new incarnation
   }
 
   @Test
@@ -252,7 +260,7 @@ class ProtocolChecksTest {
 
     group.leads(2, 3);
     group.on(0).votes(3, 2);
-    group.on(0).appends(1, 1, 3); // the second leader's entry goes
+    group.on(0).appends(1, 1, 3); // overwrites the second leader's entry
 
     group.on(0).appends(4, 3, 1);
     assertThat(group.protocol.leads(0, 3)).isFalse();
@@ -269,7 +277,7 @@ class ProtocolChecksTest {
     group.protocol.committed(0, 3);
 
     assertThat(group.protocol.hasAll(1)).isTrue();
-    assertThat(group.protocol.hasAll(2)).isFalse(); // it may still be written there
+    assertThat(group.protocol.hasAll(2)).isFalse(); // n3 still has the entries of term 1
 
     group.on(2).votes(2, 0);
     group.on(2).appends(1, 2, 3);
@@ -296,7 +304,8 @@ class ProtocolChecksTest {
     group.on(1).votes(3, 0);
     group.on(1).appends(1, 2, 1);
 
-    assertSeen("LOG_MATCHING", () -> group.on(1).appends(2, 3, 1)); // the same, behind 1@2
+    // the same entry, but after 1@2
+    assertSeen("LOG_MATCHING", () -> group.on(1).appends(2, 3, 1));
   }
 
   /** Node 1 leads term 1, and its first entry is committed. */
@@ -306,7 +315,7 @@ class ProtocolChecksTest {
     follows(GhostGroup.commands(1, 1, 1, 1));
   }
 
-  /** Node 2 has it too, so that it is committed. */
+  /** Replicates the entries to n2 and commits them. */
   private void follows(EntryBatch entries) {
     group.on(1).votes(1, 0);
     group.on(1).appends(entries);

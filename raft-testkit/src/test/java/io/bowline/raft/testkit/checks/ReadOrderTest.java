@@ -16,7 +16,7 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Answers in each mode that are older than it allows, beside the oldest ones that it does. */
+/** Tests that each read mode accepts the oldest reply that it allows and rejects older ones. */
 class ReadOrderTest {
   private static final FoundingId HERE = new FoundingId(1, 2);
   private static final LedgerOp ASK = new LedgerOp(0, 0, 0, 0);

@@ -17,14 +17,14 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Each bound is seen to be broken by hand, and to hold up to it. */
+/** Tests that each resource check accepts usage up to its limit and fails above it. */
 class ResourceLimitChecksTest {
   private final Simulation simulation = new Simulation(1);
   private final ConfiguredNodeLimits tight = tight();
   private final ResourceLimitChecks bounds =
       new ResourceLimitChecks(simulation, new ConfiguredNodeLimits[] {tight, tight, tight});
 
-  /** A kilobyte in memory, and one that is not committed. */
+  /** Limits the tail cache and the uncommitted entries to 1,000 bytes each. */
   private static ConfiguredNodeLimits tight() {
     ConfiguredNodeLimits calm = NodeSettings.calm().bounds();
     return new ConfiguredNodeLimits(
@@ -43,9 +43,9 @@ class ResourceLimitChecksTest {
     bounds.appended(0, commands(1, 5, 10, 1), 0);
 
     assertSeen("UNCOMMITTED_BOUND", () -> bounds.appended(0, commands(11, 5, 40, 1), 0));
-    bounds.appended(0, commands(11, 5, 40, 1), 10); // alone it may be larger
+    bounds.appended(0, commands(11, 5, 40, 1), 10); // a single batch may exceed the limit
     bounds.leadsNoLonger(0);
-    bounds.appended(0, noOp(11), 10); // which nobody has asked for
+    bounds.appended(0, noOp(11), 10); // a no-op does not count
     bounds.appended(0, commands(12, 6, 10, 1), 10);
   }
 
@@ -63,7 +63,10 @@ class ResourceLimitChecksTest {
     assertSeen("TAIL_BOUND", () -> bounds.cached(0, 1_001, 10));
   }
 
-  /** The census of a run looks at it; it once kept the whole log. */
+  /**
+   * The tail cache evicts only entries reported as durable. Without that report it would keep the
+   * entire log.
+   */
   @Test
   void aNodeForgetsFramesThatItsFileHolds() {
     ClusterSettings calm = ClusterSettings.calm(3, 4);

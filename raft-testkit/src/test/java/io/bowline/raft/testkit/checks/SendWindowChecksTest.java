@@ -13,7 +13,7 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The window's check is seen to fail, and the nearest legal case to pass. */
+/** Tests that the send window check detects violations and accepts the closest legal cases. */
 class SendWindowChecksTest {
   private static final ConfiguredNodeLimits BOUNDS = NodeSettings.calm().bounds();
   private static final long MESSAGES = BOUNDS.maxInflightMessages();
@@ -54,7 +54,7 @@ class SendWindowChecksTest {
   @Test
   void noMoreBytesAreInFlightThanConfigured() {
     int frames = (int) (BYTES / commands(1, 5, 1, 1).byteLength()) + 1;
-    sends(1, commands(1, 5, frames, 1)); // over the bound at once: the window was empty
+    sends(1, commands(1, 5, frames, 1)); // one batch may exceed the limit of an empty window
 
     assertSeen("WINDOW_BOUND", () -> sendsOne(frames + 1));
     answers(true, frames);
@@ -64,7 +64,7 @@ class SendWindowChecksTest {
   @Test
   void aLeaderThatBeginsAnewHasNothingInFlight() {
     fill();
-    sendsOne(2); // what was in flight counts as lost
+    sendsOne(2); // a retransmission clears the window
     sends(2, EntryBatch.EMPTY); // a probe
     for (long index = 2; index <= MESSAGES + 1; index++) {
       sendsOne(index);
@@ -78,7 +78,7 @@ class SendWindowChecksTest {
   @Test
   void whatIsSentAgainBehindItsAnswerIsNotInFlight() {
     fill();
-    answers(true, MESSAGES); // it waits for the leader's next turn
+    answers(true, MESSAGES); // delivered, but not yet processed by the leader
     sendsOne(MESSAGES);
     for (long index = MESSAGES + 1; index <= 2 * MESSAGES; index++) {
       sendsOne(index);

@@ -13,7 +13,7 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** What was handed to the transport may be written late, and nobody touches it until then. */
+/** Tests the check that entries stay unmodified after being passed to the transport. */
 class SentBufferChecksTest {
   private final SentBufferChecks buffers = new SentBufferChecks(new Simulation(1));
   private final byte[] bytes = bytes();
@@ -38,7 +38,7 @@ class SentBufferChecksTest {
 
   @Test
   void entriesThatChangeBehindTheirSendAreSeen() throws CorruptFrameException {
-    send(EntryBatch.decode(bytes, 0, bytes.length)); // keeps the array
+    send(EntryBatch.decode(bytes, 0, bytes.length)); // the batch shares the array
     bytes[bytes.length - 1]++;
 
     assertSeen("BUFFERS_STAY", this::sendMany);

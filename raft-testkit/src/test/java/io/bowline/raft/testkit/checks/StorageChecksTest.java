@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Each check of what a node asks its storage for, and of what a start has read, fails by hand. */
+/** Violates each check of storage writes and recovery. */
 class StorageChecksTest {
   private final GhostGroup group = new GhostGroup(1);
   private final GhostGroup.Machine machine = group.on(0);
@@ -72,8 +72,8 @@ class StorageChecksTest {
     starts.begins();
     starts.begins();
 
-    assertThat(starts.opened(second, 0)).isNull(); // the first one was cut short
-    assertThat(starts.opened(second, 0)).startsWith("is start 2 of a directory that had 2");
+    assertThat(starts.opened(second, 0)).isNull(); // the first start was interrupted
+    assertThat(starts.opened(second, 0)).startsWith("boot counter went from 2 to 2");
     machine.crash();
     machine.open();
     starts.begins();
@@ -86,8 +86,8 @@ class StorageChecksTest {
     machine.crash();
     machine.open();
 
-    assertThat(starts.opened(machine.storage().identity(), 0)).contains("0 processes tried since");
-    assertThat(starts.opened(machine.storage().identity(), 1)).isNull(); // of another disk
+    assertThat(starts.opened(machine.storage().identity(), 0)).contains("after 0 start attempts");
+    assertThat(starts.opened(machine.storage().identity(), 1)).isNull(); // the disk was replaced
   }
 
   @Test
@@ -127,7 +127,7 @@ class StorageChecksTest {
     byte[] bytes = new byte[frames.remaining()];
     frames.get(bytes);
     List<EntryBatch> batches =
-        List.of(EntryBatch.decode(bytes, 0, bytes.length)); // keeps the array
+        List.of(EntryBatch.decode(bytes, 0, bytes.length)); // the batch shares the array
     Completion untouched = appends(new GhostGroup(1, hashing), batches);
     Completion spoilt = appends(new GhostGroup(1, hashing), batches);
 
@@ -201,7 +201,10 @@ class StorageChecksTest {
     assertSeen("RECOVERED_LOG", machine::open);
   }
 
-  /** The disk before entry 2 was written over the second of three. */
+  /**
+   * Writes three entries, overwrites from index 2, and returns a disk copy from before the
+   * overwrite.
+   */
   private SimulatedDisk overwrites() {
     machine.votes(2, 0);
     machine.appends(1, 1, 3);
@@ -223,7 +226,7 @@ class StorageChecksTest {
 
   @Test
   void aStartThatHasForgottenAMembershipOfItsLogIsSeen() {
-    GhostGroup.Machine twin = new GhostGroup(1).on(0); // the same disk but for the entry
+    GhostGroup.Machine twin = new GhostGroup(1).on(0); // differs only in the entry's type
     twin.votes(1, 0);
     twin.appends(1, 1, 1);
     machine.votes(1, 0);
@@ -271,7 +274,7 @@ class StorageChecksTest {
     machine.crash();
     machine.open();
     machine.requireDurableRecovery();
-    machine.disk().replaceWith(before); // as if nothing of it had been forced
+    machine.disk().replaceWith(before); // as if the entries had never been fsynced
 
     assertSeen("RECOVERED_IS_DURABLE", machine::requireDurableRecovery);
   }
@@ -284,7 +287,7 @@ class StorageChecksTest {
     machine.votes(2, 0);
     machine.releaseOne();
 
-    machine.requireDurableRecovery(); // reads it, though no promise may say so yet
+    machine.requireDurableRecovery(); // the vote is recoverable, but may not be sent yet
     machine.release();
     machine.requireDurableRecovery();
     machine.disk().replaceWith(before);
@@ -297,11 +300,11 @@ class StorageChecksTest {
     machine.votes(1, 0);
     machine.appends(1, 1, 3);
     group.simulation.run(Duration.ofSeconds(1));
-    machine.checks().cached(2, much); // one more was on its way
+    machine.checks().cached(2, much); // entry 3 is not applied yet
     group.simulation.run(Duration.ofSeconds(1));
     machine.checks().census();
     machine.checks().cached(3, much);
-    machine.checks().census(); // perhaps one is
+    machine.checks().census(); // too early: a write may still be queued
 
     group.simulation.run(Duration.ofSeconds(1));
     assertSeen("TAIL_BOUND", () -> machine.checks().census());
@@ -318,12 +321,12 @@ class StorageChecksTest {
     group.simulation.run(Duration.ofSeconds(1));
     machine.hold();
     machine.storage().idle(failure -> {});
-    machine.checks().cached(3, Long.MAX_VALUE); // more were given to the writer, which waits
+    machine.checks().cached(3, Long.MAX_VALUE); // entries are queued until the sync completes
     group.simulation.run(Duration.ofSeconds(1));
     machine.checks().census();
 
     machine.release();
-    machine.checks().census(); // the writer is about to hand them over
+    machine.checks().census(); // the queued entries may be about to reach storage
     group.simulation.run(Duration.ofSeconds(1));
     machine.checks().cached(3, Long.MAX_VALUE);
     group.simulation.run(Duration.ofSeconds(1));

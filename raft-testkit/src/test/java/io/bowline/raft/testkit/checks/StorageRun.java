@@ -33,9 +33,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segmented log alone over the simulated disk, beside a model so simple that it is plainly
- * right: a list of entries and a ballot. What is recovered must be what had completed, with or
- * without what was under way.
+ * Runs random operations and crashes against the segmented log on a simulated disk, and compares it
+ * with a simple model of the entries, term and vote. Recovery must return all completed writes,
+ * plus any prefix of the write in progress.
  */
 final class StorageRun {
   private static final ClusterId CLUSTER = ClusterId.of("c");
@@ -142,7 +142,7 @@ final class StorageRun {
     }
   }
 
-  // The life of a log stage.
+  // Random operations on the log stage.
 
   private void next(SimulatedEnvironment environment, RaftStorage storage) {
     operations++;
@@ -239,7 +239,9 @@ final class StorageRun {
     while (found.size() < last) {
       EntryBatch batch = storage.read(found.size() + 1L, 64 << 10);
       if (batch.isEmpty()) {
-        throw simulation.failure("WAL", "no entry " + (found.size() + 1) + " of " + last);
+        throw simulation.failure(
+            "WAL",
+            "cannot read entry " + (found.size() + 1) + ", although the last index is " + last);
       }
       found = with(found, List.of(batch), Integer.MAX_VALUE);
     }
@@ -255,14 +257,19 @@ final class StorageRun {
           || !with(log.subList(0, (int) index - 1), List.of(batch), Integer.MAX_VALUE)
               .subList((int) index - 1, (int) batch.lastIndex())
               .equals(expected)) {
-        throw simulation.failure("WAL", "read " + batch + " at " + index);
+        throw simulation.failure(
+            "WAL", "reading index " + index + " returned wrong entries: " + batch);
       }
     } catch (StorageException e) {
-      throw simulation.failure("WAL", "entry " + index + " of " + log.size() + ": " + e);
+      throw simulation.failure(
+          "WAL", "cannot read entry " + index + " of " + log.size() + ": " + e);
     }
   }
 
-  /** What was recovered must be what had completed, or with some of what was under way. */
+  /**
+   * Checks that recovery returned all completed writes, plus at most a prefix of the write in
+   * progress.
+   */
   private void compare(RaftStorage storage) throws StorageException {
     List<Entry> found = readAll(storage);
     List<EntryBatch> begun = appending;
@@ -288,7 +295,8 @@ final class StorageRun {
           "WAL", "recovered " + storage.ballot() + ", durable " + ballot + ", under way " + voting);
     }
     if (storage.identity().startCounter() <= starts) {
-      throw simulation.failure("WAL", "start " + storage.identity().startCounter() + " again");
+      throw simulation.failure(
+          "WAL", "boot counter " + storage.identity().startCounter() + " was reused");
     }
     starts = storage.identity().startCounter();
     if (storage.report().tornBytes() > 0) {

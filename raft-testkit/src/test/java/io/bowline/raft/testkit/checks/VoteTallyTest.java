@@ -9,7 +9,7 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.simulation.Names;
 import org.junit.jupiter.api.Test;
 
-/** Votes by the one who counts: each voter, as it is named, for one candidate a term. */
+/** Tests that only members' votes count, and each for at most one candidate per term. */
 class VoteTallyTest {
   private final GhostGroup group = new GhostGroup(3);
   private final VoteTally votes = group.protocol.elections().votes();
@@ -53,7 +53,7 @@ class VoteTallyTest {
   void whoLeadsWasElectedByAMajority() {
     group.on(0).votes(5, 0);
     group.says(0, new Message.RequestVote(Names.id(0), 5, EntryId.ZERO, false));
-    votes.granted(1, 0, 5); // and never arrives
+    votes.granted(1, 0, 5); // the vote is never delivered
 
     assertSeen("ELECTED_BY_QUORUM", () -> group.protocol.elections().elected(0, 5));
   }
@@ -74,7 +74,7 @@ class VoteTallyTest {
     group.on(1).replaceByAnEmptyDisk();
     votes.asks(2, 5);
 
-    grants(1, 2, 5); // a second vote of n2, by another directory
+    grants(1, 2, 5); // n2 votes again, as a new incarnation
     assertSeen("ELECTED_BY_QUORUM", () -> group.protocol.elections().elected(2, 5));
     group.protocol.elections().elected(0, 5);
   }
@@ -87,7 +87,7 @@ class VoteTallyTest {
     grants(1, 0, 5);
     assertSeen("ELECTED_BY_QUORUM", () -> group.protocol.elections().elected(0, 5));
 
-    for (int slot : new int[] {0, 2}) { // no change before a commit in the own term
+    for (int slot : new int[] {0, 2}) { // a membership change needs a commit in the current term
       group.on(slot).votes(5, 0);
       group.on(slot).appends(1, 5, 1);
     }

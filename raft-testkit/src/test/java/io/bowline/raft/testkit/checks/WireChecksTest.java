@@ -11,7 +11,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.simulation.Simulation;
 import org.junit.jupiter.api.Test;
 
-/** Each check of the wire is seen to fail when its property is broken by hand. */
+/** Violates each safety property that {@link WireChecks} checks. */
 class WireChecksTest {
   private static final NodeId ANY = NodeId.of("n");
   private final WireChecks wire = new WireChecks(new Simulation(1), 3);

@@ -11,7 +11,10 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** The search against one that tries every order, and histories against their text. */
+/**
+ * Compares the linearizability checker with a brute-force search, and round-trips histories through
+ * text.
+ */
 class CheckerProperties {
   private static final Model<String, Call, String> MODEL = Models.compareAndSet("0");
 
@@ -27,7 +30,10 @@ class CheckerProperties {
     }
   }
 
-  /** Whatever returns before all others begin may come first; unknown ones may be left out. */
+  /**
+   * Tries every order. An operation may come next if no other returned before its invocation.
+   * Unknown outcomes may be skipped.
+   */
   private static boolean isExplained(String state, List<Operation<Call, String>> rest) {
     if (rest.stream().noneMatch(Operation::isKnown)) {
       return true;

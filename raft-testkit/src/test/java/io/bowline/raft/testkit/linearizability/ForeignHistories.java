@@ -11,7 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the histories of other projects, in the two formats that they were recorded in. */
+/** Parses histories recorded by other projects, in Jepsen's log and EDN formats. */
 final class ForeignHistories {
   private static final Pattern LOG =
       Pattern.compile("INFO\\s+jepsen\\.util - (\\d+)\\s+:(\\w+)\\s+:(\\w+)\\s+(.*)");
@@ -24,7 +24,7 @@ final class ForeignHistories {
   /** A process's open call and when it was made. */
   private record Open(Call call, long at) {}
 
-  /** Calls by process; a return, or the lack of one, makes an operation. */
+  /** Pairs each process's invocations with their returns to build operations. */
   private static final class Recorded {
     private final List<Operation<Call, String>> operations = new ArrayList<>();
     private final Map<Integer, Open> open = new HashMap<>();
@@ -37,7 +37,8 @@ final class ForeignHistories {
     void returned(int process, String output) {
       Open call = open.remove(process);
       if (call == null) {
-        throw new IllegalArgumentException("process " + process + " returns and has not asked");
+        throw new IllegalArgumentException(
+            "process " + process + " has a return without an invocation");
       }
       operations.add(Operation.completed(process, call.call(), output, call.at(), ++position));
     }
@@ -56,7 +57,7 @@ final class ForeignHistories {
     }
   }
 
-  /** One compare-and-set register that starts as nil. */
+  /** Reads the history of a compare-and-set register that starts as nil. */
   static List<Operation<Call, String>> readRegisterLog(Path file) throws IOException {
     Recorded recorded = new Recorded();
     for (String line : Files.readAllLines(file)) {
@@ -75,7 +76,7 @@ final class ForeignHistories {
               recorded.hadNoEffect(process);
             }
           }
-          default -> {} // :info: it stays open
+          default -> {} // :info leaves the outcome unknown
         }
       }
     }
@@ -90,13 +91,13 @@ final class ForeignHistories {
     };
   }
 
-  /** A map whose entries start as the empty string. */
+  /** Reads the history of a map whose values start as empty strings. */
   static List<Operation<Call, String>> readMap(Path file) throws IOException {
     Recorded recorded = new Recorded();
     for (String line : Files.readAllLines(file)) {
       Matcher match = EDN.matcher(line);
       if (!match.matches()) {
-        throw new IOException("not a map of an operation: " + line);
+        throw new IOException("malformed EDN operation: " + line);
       }
       int process = Integer.parseInt(match.group(1));
       String name = match.group(3);

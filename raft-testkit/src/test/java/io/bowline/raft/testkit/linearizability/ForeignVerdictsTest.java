@@ -14,8 +14,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The histories of other projects, from {@code -Dbowline.testdata=DIR}; by default the folder
- * {@code shared/testdata} beside the project, and skipped where that is not there.
+ * Checks histories from other projects against their known verdicts. Reads {@code
+ * -Dbowline.testdata=DIR}, by default {@code ../shared/testdata}, and is skipped if the default
+ * directory is missing.
  */
 class ForeignVerdictsTest {
   private final Map<String, Boolean> stated = new TreeMap<>();
@@ -49,7 +50,7 @@ class ForeignVerdictsTest {
     assertThat(right).as("histories in %s", folder).isPositive();
     assertThat(stated).as("histories with a verdict and no file").isEmpty();
     System.out.printf(
-        "%d histories, %d of them bad: all verdicts right, %s took longest: %d ms%n",
+        "%d histories, %d not linearizable: all verdicts correct, %s took longest: " + "%d ms%n",
         right, bad, longest, longestTime.toMillis());
   }
 
@@ -57,7 +58,7 @@ class ForeignVerdictsTest {
     String name = file.getFileName().toString();
     if (name.endsWith(".log")) {
       Boolean expected = stated.remove(name);
-      assertThat(expected).as("VERDICTS says nothing of %s", name).isNotNull();
+      assertThat(expected).as("VERDICTS has no entry for %s", name).isNotNull();
       check(name, Models.compareAndSet("nil"), ForeignHistories.readRegisterLog(file), expected);
     } else if (name.endsWith("-ok.txt") || name.endsWith("-bad.txt")) {
       boolean expected = stated.getOrDefault(name, name.endsWith("-ok.txt"));

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A history as people and tools read it. */
+/** Tests recording, formatting and parsing of histories. */
 class HistoryTextTest {
   private final HistoryText<Call, String> text = HistoryText.ofCalls();
 
@@ -25,11 +25,12 @@ class HistoryTextTest {
   void whatIsNoHistoryIsRefusedWithItsLine() {
     assertThatThrownBy(() -> text.parse("# fine\n\n1 gets 5\n")).hasMessageContaining("line 3");
     assertThatThrownBy(() -> text.parse("1 client x asks c get\n")).hasMessageContaining("line 1");
-    assertThatThrownBy(() -> text.parse("1 client 1 asks c\n")).hasMessageContaining("no call");
+    assertThatThrownBy(() -> text.parse("1 client 1 asks c\n"))
+        .hasMessageContaining("needs a key and a name");
     assertThatThrownBy(() -> text.parse("1 client 1 asks c get\n1 gets 1\n1 gets 2\n"))
         .hasMessageContaining("answered twice");
     assertThatThrownBy(() -> text.parse("1 client 1 asks c get\n1 client 1 asks c get\n"))
-        .hasMessageContaining("asked twice");
+        .hasMessageContaining("invoked twice");
   }
 
   @Test

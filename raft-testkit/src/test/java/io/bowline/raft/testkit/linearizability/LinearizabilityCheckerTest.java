@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Small histories whose verdict anybody can see. */
+/** Tests the checker on constructed histories with obvious verdicts. */
 class LinearizabilityCheckerTest {
   private final List<Operation<Call, String>> history = new ArrayList<>();
 
@@ -43,7 +43,10 @@ class LinearizabilityCheckerTest {
     assertGood(Models.counter());
   }
 
-  /** Found by a campaign: with so many in a row each short row was tried in every order first. */
+  /**
+   * If hinted operations counted against the limit on consecutive unknown outcomes, the search
+   * would first try every shorter sequence.
+   */
   @Test
   void unknownOnesWhosePlaceIsHintedAreNoGuesses() {
     for (int i = 1; i <= 40; i++) {
@@ -201,7 +204,7 @@ class LinearizabilityCheckerTest {
     assertGood(Models.appendList());
   }
 
-  /** Without the rule for equal ones 2^40 sets of them would be tried. */
+  /** Unless equal requests are treated as interchangeable, the search tries 2^40 subsets. */
   @Test
   void manyLostIncrementsAreAlike() {
     for (int i = 0; i < 40; i++) {
@@ -229,7 +232,9 @@ class LinearizabilityCheckerTest {
     assertBad(Models.counter());
   }
 
-  /** What only grows by what it was asked may fall when a negative amount is added. */
+  /**
+   * Pruning for counters that only grow must be disabled when the history adds a negative amount.
+   */
   @Test
   void aCounterMayFall() {
     done(1, 9, "4", Call.of("add", "1"));
@@ -253,7 +258,7 @@ class LinearizabilityCheckerTest {
     for (int i = 0; i < 20; i++) {
       lost(i, Call.of("add", Integer.toString(1 << i)));
     }
-    lost(20, Call.of("add", Integer.toString(-(1 << 30)))); // it may fall: no sum can be ruled out
+    lost(20, Call.of("add", Integer.toString(-(1 << 30)))); // a negative amount disables pruning
     done(50, 51, "-5", Call.of("get"));
     Path file = folder.resolve("kept").resolve("hard.history");
 

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What is demanded of the part of a bad history that is reported. */
+/** Assertions on the counterexample reported for a non-linearizable history. */
 final class Parts {
   private Parts() {}
 
-  /** All answers but the part's forgotten it is still bad; any one of the part's too, and not. */
+  /**
+   * Asserts that the counterexample's replies alone are contradictory, and that discarding any one
+   * removes the contradiction.
+   */
   static <S, I, O> void assertNothingCanBeDropped(
       Model<S, I, O> model, List<Operation<I, O>> history, Verdict.Violated<I, O> bad) {
     assertThat(bad.minimal()).isTrue();

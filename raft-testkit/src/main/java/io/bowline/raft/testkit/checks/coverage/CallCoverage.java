@@ -4,21 +4,21 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare ends of clients' calls. */
+/** Coverage points for the outcomes of client calls. */
 public enum CallCoverage implements Mark {
   /** A command was acknowledged. */
   CALL_COMMITTED(),
-  /** A command was refused for good. */
+  /** A command was definitely rejected. */
   CALL_REFUSED(FaultArea.NETWORK, FaultArea.NODE),
-  /** A command's fate is unknown. */
+  /** A command ended with an unknown outcome. */
   CALL_UNKNOWN(FaultArea.NETWORK, FaultArea.NODE),
-  /** A command of unknown fate took effect. */
+  /** A command with an unknown outcome took effect. */
   CALL_UNKNOWN_COMMITTED(FaultArea.NETWORK, FaultArea.NODE),
-  /** A dead client's command took effect. */
+  /** A crashed client's command took effect. */
   CALL_ABANDONED_COMMITTED(FaultArea.CLIENT),
-  /** A call was asked under one leader and answered under another. */
+  /** A command succeeded across a leader change. */
   CALL_ACROSS_LEADERS(FaultArea.NETWORK, FaultArea.NODE),
-  /** A call was answered behind a power cut of all. */
+  /** A call succeeded across a power cut of all nodes. */
   CALL_ACROSS_POWER_CUT_OF_ALL(FaultArea.NODE),
   /** A call took over five seconds and was committed. */
   CALL_OVER_FIVE_SECONDS(FaultArea.NETWORK, FaultArea.NODE),
@@ -26,12 +26,12 @@ public enum CallCoverage implements Mark {
   QUERY_ANSWERED(),
   /** A query was refused. */
   QUERY_REFUSED(FaultArea.NETWORK, FaultArea.NODE),
-  /** A query was asked under one leader and answered under another. */
+  /** A query succeeded across a leader change. */
   QUERY_ACROSS_LEADERS(FaultArea.NETWORK, FaultArea.NODE),
   /** A client died while it waited for an answer. */
   CLIENT_CRASHED_WAITING(FaultArea.CLIENT);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<FaultArea> needs;
 
   CallCoverage(FaultArea... needs) {

@@ -4,31 +4,31 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare events of elections. */
+/** Coverage points for elections. */
 public enum ElectionCoverage implements Mark {
-  /** Somebody was elected. */
+  /** A leader was elected. */
   ELECTION_WON(),
   /** Two nodes asked for votes in one term. */
   ELECTION_RIVALS(FaultArea.NETWORK, FaultArea.NODE),
-  /** Votes were asked for in a term that nobody won. */
+  /** An election ended without a winner. */
   TERM_WITHOUT_LEADER(FaultArea.NETWORK, FaultArea.NODE),
-  /** A leader was followed by itself. */
+  /** The previous leader was re-elected. */
   LEADER_REELECTED(FaultArea.NETWORK, FaultArea.NODE),
-  /** A leader was followed by another node. */
+  /** Leadership moved to a different node. */
   LEADER_CHANGED(FaultArea.NETWORK, FaultArea.NODE),
-  /** A leader spoke while one of a later term did already. */
+  /** An old leader sent a message after a later term had a leader. */
   LEADERS_OVERLAP(FaultArea.NETWORK),
-  /** The new leader had voted for the old one's entries. */
+  /** A different node became leader with a log that ends in the previous leader's term. */
   LEADER_DEPOSED_BY_ITS_FOLLOWER(FaultArea.NETWORK, FaultArea.NODE),
   /** A leader was elected within a second of its start. */
   ELECTED_RIGHT_AFTER_START(FaultArea.NODE),
-  /** A leader was elected in its fifth life or later. */
+  /** A node was elected after starting at least five times. */
   ELECTED_IN_FIFTH_LIFE(FaultArea.NODE),
-  /** A new leader held entries that nobody had committed. */
+  /** A new leader had uncommitted entries. */
   ELECTED_WITH_UNCOMMITTED_TAIL(FaultArea.NETWORK, FaultArea.NODE),
   /** Another disk held more entries than the new leader's log. */
   ELECTED_WITHOUT_ALL_ENTRIES(FaultArea.NETWORK, FaultArea.NODE),
-  /** A later last term won over a longer log. */
+  /** A candidate with a higher last term won although another node had a longer log. */
   ELECTED_WITH_LOWER_LAST_INDEX(FaultArea.NETWORK, FaultArea.NODE),
   /** A term of ten or more had a leader. */
   TERM_TEN(FaultArea.NETWORK, FaultArea.NODE),
@@ -38,9 +38,9 @@ public enum ElectionCoverage implements Mark {
   VOTE_GRANTED(),
   /** A vote was refused. */
   VOTE_REFUSED(FaultArea.NETWORK, FaultArea.NODE),
-  /** A grant arrived in a later term than it was for. */
+  /** A granted vote arrived after the candidate had moved to a later term. */
   VOTE_GRANTED_LATE(FaultArea.NETWORK),
-  /** A question for a vote arrived, and the voter had heard its leader since it was asked. */
+  /** A voter received a leader's message while a vote request was in transit to it. */
   VOTE_ASKED_LATE(FaultArea.NODE),
   /** A pre-vote was granted. */
   PREVOTE_GRANTED(),
@@ -48,10 +48,10 @@ public enum ElectionCoverage implements Mark {
   PREVOTE_REFUSED(FaultArea.NETWORK, FaultArea.NODE),
   /** A node asked for pre-votes a third time without an election. */
   PREVOTE_AGAIN(FaultArea.NETWORK, FaultArea.NODE),
-  /** A vote was asked for with a log behind what is committed. */
+  /** A candidate's log ended before the commit index. */
   CANDIDATE_BEHIND(FaultArea.NETWORK, FaultArea.NODE);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<FaultArea> needs;
 
   ElectionCoverage(FaultArea... needs) {

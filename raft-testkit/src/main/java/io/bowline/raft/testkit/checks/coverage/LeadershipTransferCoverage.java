@@ -4,34 +4,34 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare events of leaders that hand over. */
+/** Coverage points for leadership transfers. */
 public enum LeadershipTransferCoverage implements Mark {
-  /** A transfer was done. */
+  /** A leadership transfer succeeded. */
   TRANSFER_DONE(FaultArea.OPERATOR),
-  /** One was refused for whom it named. */
+  /** A transfer was rejected because its target was invalid. */
   TRANSFER_OF_A_BAD_TARGET(FaultArea.OPERATOR),
-  /** One was refused because another one ran. */
+  /** A transfer was rejected because another was in progress. */
   TRANSFER_WHILE_ONE_RUNS(FaultArea.OPERATOR),
-  /** One was given up before the successor was told. */
+  /** A transfer was aborted before TimeoutNow was sent. */
   TRANSFER_GIVEN_UP(FaultArea.OPERATOR),
-  /** The successor was told, and no new leader was heard in time. */
+  /** TimeoutNow was sent, but no new leader appeared before the timeout. */
   TRANSFER_UNKNOWN(FaultArea.OPERATOR),
-  /** A successor was told a second time. */
+  /** TimeoutNow was resent to the same target. */
   TIMEOUT_NOW_AGAIN(FaultArea.OPERATOR),
-  /** A successor heard it when a later term had a leader. */
+  /** TimeoutNow arrived after a later term had a leader. */
   TIMEOUT_NOW_LATE(FaultArea.OPERATOR),
-  /** A successor was told behind the release of promises. */
+  /** TimeoutNow was sent after lease grants were released. */
   PROMISES_RELEASED(FaultArea.OPERATOR),
-  /** A leader that was closed told a successor. */
+  /** A leader transferred leadership while closing. */
   HANDED_OVER_AT_CLOSE(FaultArea.OPERATOR),
-  /** One whose disk stalls or is full did. */
+  /** A leader transferred leadership because its disk was stalled or full. */
   HANDED_OVER_FOR_ITS_DISK(FaultArea.DISK),
-  /** A leader told a successor of a higher priority, and nobody had asked. */
+  /** A leader transferred leadership on its own to a voter with higher priority. */
   YIELDED_BY_PRIORITY(FaultArea.OPERATOR),
-  /** That has interrupted a calm. */
+  /** A transfer by priority interrupted a fault-free phase. */
   YIELDED_IN_CALM(FaultArea.OPERATOR, FaultArea.CALM);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<FaultArea> needs;
 
   LeadershipTransferCoverage(FaultArea... needs) {

@@ -4,9 +4,9 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare events of one node's writes and starts. */
+/** Coverage points for a node's storage writes and recovery. */
 public enum LogCoverage implements Mark {
-  /** A term was entered on disk without a vote. */
+  /** A new term was saved without a vote. */
   BALLOT_WITHOUT_VOTE(FaultArea.NETWORK, FaultArea.NODE),
   /** A vote was written for a term already on disk. */
   VOTE_IN_TERM_ENTERED_BEFORE(FaultArea.NETWORK, FaultArea.NODE),
@@ -14,56 +14,56 @@ public enum LogCoverage implements Mark {
   TRUNCATED(FaultArea.NETWORK, FaultArea.NODE),
   /** A suffix of ten entries or more was overwritten. */
   TRUNCATED_MANY(FaultArea.NETWORK, FaultArea.NODE),
-  /** What was overwritten stood on disk. */
+  /** Durable entries were overwritten. */
   TRUNCATED_DURABLE(FaultArea.NETWORK, FaultArea.NODE),
   /** An overwrite left a shorter log. */
   TRUNCATED_BY_SHORTER(FaultArea.NETWORK, FaultArea.NODE),
   /** An index was overwritten for a second time. */
   TRUNCATED_TWICE_AT_ONE_INDEX(FaultArea.NETWORK, FaultArea.NODE),
-  /** Entries of two terms or more went in one overwrite. */
+  /** One truncation removed entries of several terms. */
   TRUNCATED_OLDER_LEADERS_ENTRIES(FaultArea.NETWORK, FaultArea.NODE),
   /** A log was overwritten from its first entry on. */
   TRUNCATED_FROM_THE_FIRST(FaultArea.NODE),
   /** A membership entry was overwritten. */
   TRUNCATED_MEMBERSHIP(FaultArea.OPERATOR),
-  /** A directory is complete: the group is founded. */
+  /** A replica completed bootstrap. */
   FOUNDING_COMPLETE(),
-  /** A record of the founding gave way to another one. */
+  /** An incomplete bootstrap record was replaced by another. */
   FOUNDING_RECORD_REPLACED(FaultArea.DISK),
-  /** A directory was told that it is a restored copy, and wrote that down. */
+  /** A replica was durably fenced as a restored copy. */
   COPY_FENCED(FaultArea.DISK),
   /** A node was started for the tenth time. */
   TENTH_LIFE(FaultArea.NODE),
-  /** A node came back ten terms later, or one. */
+  /** A node restarted after the group had moved to a later term. */
   STARTED_IN_OTHER_TERM(FaultArea.NODE),
-  /** A start read what no force had covered. */
+  /** Recovery found data that had not been fsynced. */
   RECOVERED_UNFORCED(FaultArea.NODE),
-  /** A power cut took all that was not forced. */
+  /** A power cut lost all data that had not been fsynced. */
   RECOVERED_ALL_UNFORCED_LOST(FaultArea.NODE),
-  /** A ballot survived that nobody had acted on. */
+  /** An unfinished term-and-vote write survived a crash. */
   RECOVERED_UNFORCED_BALLOT(FaultArea.NODE),
-  /** A ballot that nobody had acted on was lost. */
+  /** An unfinished term-and-vote write was lost in a crash. */
   RECOVERED_LOST_BALLOT(FaultArea.NODE),
   /** An overwrite was under way when the process died. */
   RECOVERED_UNFORCED_OVERWRITE(FaultArea.NODE, FaultArea.NETWORK),
-  /** A start found no entry. */
+  /** A restart recovered an empty log. */
   RECOVERED_EMPTY(FaultArea.NODE),
-  /** The leader's force failed. */
+  /** A write or fsync failed on the leader. */
   FORCE_FAILED_ON_LEADER(FaultArea.DISK),
-  /** A follower's force failed. */
+  /** A write or fsync failed on a follower. */
   FORCE_FAILED_ON_FOLLOWER(FaultArea.DISK),
-  /** A ballot could not be written or forced. */
+  /** Writing or fsyncing the term and vote failed. */
   BALLOT_WRITE_FAILED(FaultArea.DISK),
-  /** Entries could not be written or forced. */
+  /** Writing or fsyncing entries failed. */
   LOG_WRITE_FAILED(FaultArea.DISK),
-  /** The idle group's sync block failed. */
+  /** Writing the sync block of an idle log failed. */
   SYNC_FAILED(FaultArea.DISK),
-  /** A write waited for room on the disk, and was done in the same life. */
+  /** A write waited for disk space and then succeeded without a restart. */
   WRITE_HELD_FOR_ROOM(FaultArea.NODE),
   /** Two nodes' sessions were compared at one index. */
   SESSIONS_COMPARED();
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<FaultArea> needs;
 
   LogCoverage(FaultArea... needs) {

@@ -5,11 +5,11 @@ import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The rare events of changes of the membership. */
+/** Coverage points for membership changes. */
 public enum MembershipCoverage implements Mark {
   /** A node was added, caught up and became a voter. */
   VOTER_ADDED,
-  /** One was added as a learner. */
+  /** A node was added as a learner. */
   LEARNER_ADDED,
   /** A learner became a voter. */
   PROMOTED,
@@ -17,64 +17,64 @@ public enum MembershipCoverage implements Mark {
   DEMOTED,
   /** A voter was removed. */
   VOTER_REMOVED,
-  /** A learner was. */
+  /** A learner was removed. */
   LEARNER_REMOVED,
-  /** A member was replaced by another id. */
+  /** A member was replaced by a node with a different ID. */
   REPLACED,
-  /** Or by the same one. */
+  /** A member was replaced by a new incarnation with the same ID. */
   REPLACED_BY_ITS_NEW_DIRECTORY,
-  /** A member got another address. */
+  /** A member's address changed. */
   MOVED,
-  /** Or another priority and attributes. */
+  /** A member's priority and attributes changed. */
   DESCRIBED,
-  /** The group keeps fewer sessions than before. */
+  /** The group's session limit was lowered. */
   BOUNDS_FELL,
-  /** Several changes were one. */
+  /** One request combined several changes. */
   SEVERAL_AT_ONCE,
   /** A leader committed its own removal. */
   LEADER_REMOVED,
-  /** Or that it is a learner. */
+  /** A leader committed its own demotion. */
   LEADER_DEMOTED,
-  /** A joint configuration was ended in a later term. */
+  /** The leader of a later term completed a joint configuration. */
   JOINT_ENDED_BY_NEXT_LEADER,
   /** A leader died between the append and the commit of a joint configuration. */
   LEADER_DIED_BEFORE_COMMIT_OF_JOINT,
-  /** Or of what ends one. */
+  /** A leader crashed before committing the entry that ends a joint configuration. */
   LEADER_DIED_BEFORE_COMMIT_OF_FINAL,
-  /** Or of a membership with the same voters. */
+  /** A leader crashed before committing a change that keeps the same voters. */
   LEADER_DIED_BEFORE_COMMIT_OF_OTHER,
-  /** A wish whose outcome was not known was asked again, and done. */
+  /** A change with an unknown outcome succeeded on retry. */
   DONE_WHEN_ASKED_AGAIN,
-  /** A wish had read a membership that is in force no more. */
+  /** A change was based on an outdated membership. */
   WISH_IN_CONFLICT,
-  /** A wish was refused because another one ran. */
+  /** A change was rejected because another was in progress. */
   WISH_MET_ANOTHER,
-  /** One was cancelled. */
+  /** A change was cancelled. */
   WISH_CANCELLED,
   /** A node that was to be added did not answer. */
   NEWCOMER_NOT_REACHED,
-  /** Or did not catch up in time. */
+  /** A learner did not catch up in time. */
   LEARNER_NOT_CAUGHT_UP,
-  /** A change was refused after which no majority would be alive. */
+  /** A change was rejected because a majority of the new voters was unreachable. */
   NO_QUORUM_OF_NEW_VOTERS,
-  /** A directory that was removed was not added again. */
+  /** An attempt to add a removed replica again was rejected. */
   REMOVED_DIRECTORY_REFUSED,
-  /** A node said that it was removed. */
+  /** A node reported its own removal. */
   TOLD_OF_REMOVAL,
-  /** One that had started since. */
+  /** A node reported its own removal after a restart. */
   TOLD_OF_REMOVAL_AFTER_START,
-  /** A removed node started from a copy of when it was a member. */
+  /** A removed node started from a disk copy taken while it was a member. */
   REMOVED_BACK_AS_COPY,
-  /** A directory got a new incarnation, to come in with the log that it has. */
+  /** A replica got a new incarnation to rejoin with its existing log. */
   RENEWED_WITH_ITS_LOG,
-  /** All voters but one that was away were replaced. */
+  /** While one voter was unreachable, all other voters were replaced. */
   ALL_OTHERS_REPLACED,
-  /** No directory that has founded the group is a member any more. */
+  /** All initial replicas have left the group. */
   NO_FOUNDER_LEFT,
-  /** A wish was done when nothing was wrong. */
+  /** A change succeeded during a fault-free phase. */
   WISH_DONE_IN_CALM(FaultArea.CALM);
 
-  @SuppressWarnings("ImmutableEnumChecker") // never changed
+  @SuppressWarnings("ImmutableEnumChecker") // the list is unmodifiable
   private final List<FaultArea> needs;
 
   MembershipCoverage(FaultArea... more) {

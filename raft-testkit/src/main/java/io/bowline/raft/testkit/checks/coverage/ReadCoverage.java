@@ -4,42 +4,42 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare events of reads in their modes, of leases and of watches. */
+/** Coverage points for reads, leases and watches. */
 public enum ReadCoverage implements Mark {
-  /** A leader answered a read without a round. */
+  /** A leader served a read from its lease, without a heartbeat round. */
   READ_BY_LEASE(),
-  /** A node that does not lead answered a linearizable read. */
+  /** A follower served a linearizable read. */
   READ_ON_A_FOLLOWER(),
-  /** A learner did. */
+  /** A learner served a linearizable read. */
   READ_ON_A_LEARNER(FaultArea.OPERATOR),
-  /** A read was answered at an index that nobody had been told when it was asked. */
+  /** A read waited for an index that had not been acknowledged when the read started. */
   READ_WAITED_FOR_ITS_INDEX(),
   /** A read's index was not applied at its deadline. */
   READ_NOT_YET(FaultArea.NETWORK, FaultArea.NODE),
-  /** A read named an index of another founding. */
+  /** A read required an index with a different bootstrap ID. */
   READ_OF_OTHER_FOUNDING(),
-  /** A read missed a write that was younger than its age. */
+  /** A read was stale, but within its maximum age. */
   READ_STALE_WITHIN_ITS_AGE(),
-  /** A node got no answer to its question, and said so. */
+  /** A node rejected a read because its ReadIndex request got no reply. */
   READ_UNCONFIRMED(FaultArea.NETWORK, FaultArea.NODE),
-  /** The lease mode was asked of a group without leases. */
+  /** A lease read was requested while leases were disabled. */
   LEASE_READ_WITHOUT_LEASES(),
-  /** Outside the bound of clocks a lease read was stale. */
+  /** A lease read was stale because a stopped clock violated the drift bound. */
   LEASE_READ_STALE_BY_A_STOOD_CLOCK(FaultArea.NODE, FaultArea.CLOCK),
-  /** A membership entry was appended while promises ran. */
+  /** A membership entry was appended while lease grants were active. */
   LEASE_ENDED_BY_A_MEMBERSHIP(FaultArea.OPERATOR),
-  /** A node was asked for its vote inside a promise of an earlier life. */
+  /** A node received a vote request while bound by a lease grant from before its restart. */
   PROMISE_OUTLIVED_ITS_PROCESS(FaultArea.NODE),
-  /** A node was asked for its vote or pre-vote while its promise ran. */
+  /** A node received a vote or pre-vote request while bound by a lease grant. */
   ASKED_TO_VOTE_INSIDE_A_PROMISE(FaultArea.NETWORK, FaultArea.NODE),
   /** A watch ended when a majority had applied its index. */
   WATCHED_A_MAJORITY(),
-  /** One ended when all voters had. */
+  /** A watch ended when all voters had applied its index. */
   WATCHED_ALL_VOTERS(),
-  /** One ended at its deadline. */
+  /** A watch timed out. */
   WATCH_NOT_YET(FaultArea.NODE);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<FaultArea> needs;
 
   ReadCoverage(FaultArea... needs) {

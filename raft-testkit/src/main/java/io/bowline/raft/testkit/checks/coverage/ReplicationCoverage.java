@@ -4,9 +4,9 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare events of replication and commit. */
+/** Coverage points for replication and commit. */
 public enum ReplicationCoverage implements Mark {
-  /** A leader asked whether a window that had stalled has arrived. */
+  /** A leader probed whether the entries of a stalled send window had arrived. */
   WINDOW_DOUBTED(FaultArea.NETWORK),
   /** Entries were sent. */
   APPEND_SENT(),
@@ -14,68 +14,68 @@ public enum ReplicationCoverage implements Mark {
   APPEND_OF_MANY(FaultArea.CLIENT),
   /** A follower refused entries. */
   APPEND_REFUSED(FaultArea.NETWORK, FaultArea.NODE),
-  /** It refused twice in one term. */
+  /** A follower rejected entries twice in one term. */
   APPEND_REFUSED_TWICE(FaultArea.NETWORK, FaultArea.NODE),
-  /** It said which terms it holds. */
+  /** A follower's rejection listed the terms in its log. */
   APPEND_REFUSED_WITH_RUNS(FaultArea.NETWORK, FaultArea.NODE),
-  /** Entries of a term that was over arrived. */
+  /** AppendEntries arrived with a stale term. */
   APPEND_OF_OLD_TERM(FaultArea.NETWORK),
   /** Entries arrived that the follower's disk held already. */
   APPEND_AGAIN(FaultArea.NETWORK),
-  /** Entries arrived of which the follower held a part. */
+  /** A follower received a batch that partly overlapped its log. */
   APPEND_OVERLAPS_TAIL(FaultArea.NETWORK, FaultArea.NODE),
-  /** A lower match arrived behind a higher one of the same term. */
+  /** A lower match index arrived after a higher one in the same term. */
   MATCH_OUT_OF_ORDER(FaultArea.NETWORK),
-  /** A match arrived in a later term than it was for. */
+  /** A successful append reply arrived with a stale term. */
   MATCH_LATE(FaultArea.NETWORK),
-  /** A heartbeat of a term that was over arrived. */
+  /** A heartbeat arrived with a stale term. */
   BEAT_OF_OLD_TERM(FaultArea.NETWORK),
-  /** An answer to a heartbeat arrived in a later term. */
+  /** A heartbeat reply arrived with a stale term. */
   BEAT_REPLY_LATE(FaultArea.NETWORK),
-  /** Entries that were read back left for a replication that was over: its peer had come again. */
+  /** Entries read from disk were sent on a replication stream that a reconnect had superseded. */
   READ_BACK_OF_OLD_REPLICATION(FaultArea.NODE),
   /** A message arrived whose sender had died. */
   MESSAGE_OF_EARLIER_LIFE(FaultArea.NETWORK, FaultArea.NODE),
-  /** A node whose disk was replaced was heard. */
+  /** A message arrived from a node whose disk was replaced or corrupted. */
   MESSAGE_OF_SPOILT_NODE(FaultArea.NODE),
-  /** A follower agreed so far, and what stood behind that was not its leader's. */
+  /** A follower acknowledged an index while its next entry conflicted with the leader's log. */
   MATCHED_BEFORE_OTHERS_ENTRIES(FaultArea.NODE),
-  /** Something was committed. */
+  /** The commit index advanced. */
   COMMITTED(),
-  /** One report committed thirty-two entries or more. */
+  /** The commit index advanced by at least 32 entries at once. */
   COMMITTED_MANY(),
   /** A leader's first commit committed entries of an earlier term. */
   COMMITTED_OLDER_TERM(FaultArea.NETWORK, FaultArea.NODE),
   /** Entries of two earlier terms were committed at once. */
   COMMITTED_TWO_OLDER_TERMS(FaultArea.NETWORK, FaultArea.NODE),
-  /** Just a quorum held what was committed. */
+  /** An entry committed while durable on exactly a majority. */
   COMMITTED_BY_BARE_QUORUM(FaultArea.NETWORK, FaultArea.NODE),
-  /** The leader's own disk did not hold it yet. */
+  /** An entry committed before it was durable on the leader. */
   COMMITTED_WITHOUT_LEADERS_DISK(FaultArea.DISK),
-  /** All disks held it. */
+  /** An entry was durable on all voters when it committed. */
   COMMITTED_BY_ALL(),
-  /** While a node was down. */
+  /** An entry committed while a node was down. */
   COMMITTED_WITH_NODE_DOWN(FaultArea.NODE),
-  /** While a node was paused. */
+  /** An entry committed while a node was paused. */
   COMMITTED_WITH_NODE_PAUSED(FaultArea.NODE),
-  /** After all machines had lost their power. */
+  /** An entry committed after a power cut of all machines. */
   COMMITTED_AFTER_POWER_CUT_OF_ALL(FaultArea.NODE),
-  /** A leader committed while one of a later term was elected. */
+  /** An old leader committed an entry after a later term had a leader. */
   COMMITTED_BY_OLD_LEADER(FaultArea.NETWORK),
-  /** A follower knew of a commit above what its disk held. */
+  /** A node's commit index was beyond its durable log. */
   COMMIT_AHEAD_OF_DISK(FaultArea.NETWORK, FaultArea.DISK),
-  /** A node committed an index while its disk was forcing the entry that was overwritten there. */
+  /** A node committed an index while still fsyncing the superseded entry at that index. */
   COMMIT_OVER_ENTRY_IN_FORCE(FaultArea.NODE),
-  /** A follower's window was full, by its bytes. */
+  /** A send window reached its byte limit. */
   LIMIT_INFLIGHT_BYTES(FaultArea.NETWORK, FaultArea.NODE),
-  /** By its messages. */
+  /** A send window reached its message limit. */
   LIMIT_INFLIGHT_MESSAGES(),
-  /** One window held more than a segment of the log. */
+  /** A send window held more bytes than a log segment. */
   SEGMENT_SMALLER_THAN_WINDOW(FaultArea.NETWORK, FaultArea.NODE),
-  /** What a leader appended at once was more than a window. */
+  /** A leader appended a batch larger than the send window. */
   WINDOW_SMALLER_THAN_BATCH(FaultArea.NETWORK, FaultArea.NODE);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<FaultArea> needs;
 
   ReplicationCoverage(FaultArea... needs) {

@@ -5,53 +5,53 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare events of snapshots and of logs that end. */
+/** Coverage points for snapshots and log compaction. */
 public enum SnapshotCoverage implements Mark {
-  /** A state machine wrote its state down. */
+  /** A state machine wrote a snapshot. */
   SNAPSHOT_TAKEN(),
-  /** A log lost its oldest entries. */
+  /** Compaction removed the oldest entries of a log. */
   LOG_COMPACTED(),
   /** A leader sent a part of a snapshot. */
   SNAPSHOT_PART_SENT(FaultArea.NETWORK, FaultArea.NODE),
-  /** A log began anew behind a leader's snapshot. */
+  /** A follower replaced its log with a leader's snapshot. */
   SNAPSHOT_INSTALLED(FaultArea.NETWORK, FaultArea.NODE),
-  /** A state machine was given the state of a snapshot. */
+  /** A state machine was restored from a snapshot. */
   STATE_RESTORED(FaultArea.NODE),
-  /** The same when it had applied entries already. */
+  /** A snapshot was restored into a state machine that had already applied entries. */
   STATE_REPLACED(FaultArea.NETWORK, FaultArea.NODE),
-  /** A start found a log that begins behind a snapshot. */
+  /** A restart recovered a compacted log. */
   RECOVERED_COMPACTED(FaultArea.NODE),
-  /** A start found a snapshot of a leader's, and a log that had not begun anew yet. */
+  /** A restart found a received snapshot whose installation had not yet reset the log. */
   RECOVERED_BEFORE_INSTALL(FaultArea.NODE, FaultArea.NETWORK),
-  /** A process died while it wrote its state down. */
+  /** A process crashed while writing a snapshot. */
   DIED_IN_WRITE(FaultArea.NODE),
-  /** Or while a snapshot got its name, or an older one went. */
+  /** A process crashed while renaming a finished snapshot or deleting an older one. */
   DIED_IN_PUBLISH(FaultArea.NODE),
-  /** Or while a leader's snapshot came. */
+  /** A process crashed while receiving a snapshot. */
   DIED_IN_RECEIVE(FaultArea.NODE, FaultArea.NETWORK),
-  /** Or while the log began anew behind it. */
+  /** A process crashed while resetting its log to install a snapshot. */
   DIED_IN_INSTALL(FaultArea.NODE, FaultArea.NETWORK),
-  /** Or while the oldest files of the log went. */
+  /** A process crashed while deleting old log segments. */
   DIED_IN_COMPACT(FaultArea.NODE),
-  /** A node's connections broke while a leader's snapshot came. */
+  /** A node's connections broke while it was receiving a snapshot. */
   TRANSFER_CUT(FaultArea.NETWORK),
-  /** A snapshot was sent on from where an earlier connection had ended. */
+  /** A snapshot transfer resumed on a new connection. */
   TRANSFER_RESUMED(FaultArea.NETWORK, FaultArea.NODE),
-  /** A kept snapshot was damaged. */
+  /** A retained snapshot was corrupted. */
   SNAPSHOT_ROTTEN(FaultArea.DISK),
-  /** A node had no whole snapshot left, and asked its leader for one. */
+  /** A node had no intact snapshot left and requested one from the leader. */
   STATE_LOST(FaultArea.DISK),
-  /** The stage stood that writes and restores states. */
+  /** The stage that writes and restores snapshots stalled. */
   STATE_STOOD(FaultArea.FOREIGN);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<FaultArea> needs;
 
   SnapshotCoverage(FaultArea... needs) {
     this.needs = List.of(needs);
   }
 
-  /** Of a process that dies in that step. */
+  /** Returns the coverage point for a crash during the given step. */
   public static SnapshotCoverage diedIn(SnapshotStep step) {
     return valueOf("DIED_IN_" + step.name());
   }

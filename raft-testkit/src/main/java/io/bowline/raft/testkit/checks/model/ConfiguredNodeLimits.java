@@ -1,16 +1,16 @@
 package io.bowline.raft.testkit.checks.model;
 
 /**
- * One node's configuration, as far as a check holds the node to it.
+ * The settings of one node that the checkers enforce.
  *
- * @param heartbeatNanos between heartbeats
- * @param electionTimeoutNanos t: drawn from [t, 2t) by the node
- * @param stageNanos how long a stage's turn is late in the mean, when it is
- * @param maxInflightBytes sent to one peer and not answered
- * @param maxInflightMessages likewise
- * @param segmentBytes of one log file
- * @param tailCacheBytes of entries kept in memory
- * @param maxUncommittedBytes of calls taken and not yet applied or answered
+ * @param heartbeatNanos the heartbeat interval
+ * @param electionTimeoutNanos the base timeout t; the node draws each timeout from [t, 2t)
+ * @param stageNanos mean scheduling delay of a stage, when it is delayed
+ * @param maxInflightBytes limit on unacknowledged bytes per peer
+ * @param maxInflightMessages limit on unacknowledged messages per peer
+ * @param segmentBytes size of a log segment
+ * @param tailCacheBytes limit on entries cached in memory
+ * @param maxUncommittedBytes limit on calls accepted but not yet applied or answered
  */
 public record ConfiguredNodeLimits(
     long heartbeatNanos,

@@ -21,22 +21,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log and ballot that one node would recover if its power were cut now: {@code disk(n)} of the
- * checks. A write of the node counts as soon as every sector that it has written stands on the
- * simulated disk and the files have their names there, whatever the node was told; work is
- * proportional to what was written.
+ * The log, term and vote that a node would recover after a power cut at this moment. A write is
+ * durable once all its sectors and its files' directory entries are on the simulated disk,
+ * regardless of what the storage reported to the node. The cost of tracking is proportional to the
+ * amount written.
  */
 public final class DurableStateModel {
-  /** So many of the newest durable places are remembered. */
+  /** Number of recent durable regions kept as targets for corruption faults. */
   private static final int KEPT = 64;
 
-  /** A block of the log takes a sector at least. */
+  /** Upper bound, because each log block occupies at least one sector. */
   private static final int BLOCKS_IN_A_PAGE = SimulatedFile.PAGE / SimulatedFile.SECTOR;
 
-  /** A place in a file that one call to the storage has written. */
+  /** A byte range written by one storage call. */
   private record Region(SimulatedFile file, long from, long to) {}
 
-  /** One call: a ballot, or entries that follow or overwrite. */
+  /** One storage call, which writes either the term and vote or log entries. */
   private static final class Write {
     private final @Nullable Ballot ballot;
     private final List<TermRun> runs;
@@ -50,20 +50,24 @@ public final class DurableStateModel {
       this.bytes = bytes;
     }
 
-    /** The page cache has all of it. A ballot can be read as soon as its first copy is whole. */
+    /**
+     * Whether recovery could read this write from the page cache. For the term and vote, the first
+     * copy is enough.
+     */
     boolean isReadable() {
       return ballot == null ? writtenBytes >= bytes : !regions.isEmpty();
     }
 
     /**
-     * The page cache has all that a promise must wait for: of a ballot both copies (durability F5).
+     * Whether all bytes are in the page cache, including both copies of the term and vote
+     * (durability F5).
      */
     boolean isComplete() {
       return ballot == null ? writtenBytes >= bytes : regions.size() >= 2;
     }
   }
 
-  /** The log before entries were written over it, when so many writes of entries were believed. */
+  /** The log just before a truncation, and the number of durable log writes at that time. */
   private record Overwritten(long writes, LogTermModel log) {}
 
   private final SimulatedDisk disk;
@@ -84,14 +88,17 @@ public final class DurableStateModel {
     this.disk = disk;
   }
 
-  /** From now on it hears what is written there; snapshots are told of when they count. */
+  /**
+   * Starts observing disk writes. Snapshot files are excluded because installations are reported
+   * separately.
+   */
   public void looksOn() {
     Path snapshots = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
     disk.watch(
         path -> path.startsWith(Names.DIRECTORY) && !path.startsWith(snapshots), this::wrote);
   }
 
-  // What the node asks its storage for.
+  // Storage calls.
 
   public void begins(Ballot next) {
     begins(new Write(next, List.of(), 0));
@@ -112,25 +119,27 @@ public final class DurableStateModel {
     pending.add(write);
   }
 
-  /** The log begins anew: with what a snapshot stands for that is durable already. */
+  /** Replaces the log with the entries covered by a durable snapshot. */
   public void beginsWith(LogTermModel snapshot) {
     settle();
     replaced(snapshot, ballot);
   }
 
-  /** Nothing of it belongs to what was begun before. */
+  /** Stops attributing disk writes to the previous storage call. */
   public void beginsSync() {
     current = null;
   }
 
-  /** What is written now is of no ballot and of no entries: of the identity, or of the peers. */
+  /**
+   * Sets whether the current disk writes are identity or peer metadata, which this model ignores.
+   */
   public void aside(boolean now) {
     aside = now;
   }
 
-  /** The process has written there. */
+  /** Attributes a written byte range to the current storage call. */
   void wrote(SimulatedFile file, long from, long to, long bytes) {
-    // a file that is used again is written front to back once more
+    // A recycled file is rewritten from the start, which invalidates its old regions.
     proven.removeIf(before -> before.file() == file && before.from() >= from);
     if (current != null && !aside) {
       current.regions.add(new Region(file, from, to));
@@ -138,7 +147,7 @@ public final class DurableStateModel {
     }
   }
 
-  // What would be recovered.
+  // Durable state.
 
   public LogTermModel log() {
     settle();
@@ -151,8 +160,8 @@ public final class DurableStateModel {
   }
 
   /**
-   * Whether a start may read that ballot from the disk: the durable one, or the one that is being
-   * written, whose first copy is on the disk before the second (durability F5).
+   * Whether recovery may return this term and vote. A pending value is allowed because its first
+   * copy reaches the disk before the second (durability F5).
    */
   public boolean mayBeRead(Ballot read) {
     settle();
@@ -161,7 +170,7 @@ public final class DurableStateModel {
 
   private void settle() {
     if (down) {
-      return; // what the cache has lost looks like what the disk has
+      return; // After a crash no page is dirty, so lost writes would look durable.
     }
     for (Write first = pending.peek(); first != null && isOnDisk(first); first = pending.peek()) {
       pending.remove();
@@ -206,16 +215,16 @@ public final class DurableStateModel {
     return true;
   }
 
-  // What has been recovered.
+  // Crashes, corruption and recovery.
 
-  /** The page at the log's end may be damaged as if it had never been written whole. */
+  /** Allows the next recovery to find the log's last page corrupted, as by a torn write. */
   public void endMayBeSpoilt() {
     endMayBeSpoilt = true;
   }
 
   /**
-   * Whether that is left when blocks of the page at the log's end are gone. One that wrote over
-   * entries may be among them: then what it replaced is there again.
+   * Whether losing blocks of the last page could leave the recovered log. If a lost block had
+   * overwritten entries, the old entries reappear.
    */
   private boolean isLeftOf(LogTermModel candidate, LogTermModel found) {
     return isBeginOf(found, candidate)
@@ -226,7 +235,7 @@ public final class DurableStateModel {
     return found.last() == 0 || candidate.holds(found.last(), found.lastTerm());
   }
 
-  /** The process is gone; {@code lossy} if what it had written may be gone too. */
+  /** Records a crash. Set {@code lossy} if writes that were not fsynced may be lost. */
   public void crashed(boolean lossy) {
     settle();
     mayHaveLost |= lossy;
@@ -234,7 +243,7 @@ public final class DurableStateModel {
     down = true;
   }
 
-  /** The disk holds what an older copy held, or nothing. */
+  /** Resets the model to the contents of a replacement disk. */
   public void replaced(LogTermModel held, Ballot vote) {
     pending.clear();
     proven.clear();
@@ -244,19 +253,25 @@ public final class DurableStateModel {
     ballot = vote;
   }
 
-  /** Whether a block is known that a later one of this life proves durable. */
+  /**
+   * Whether there is a block to corrupt: one that a later block from the same process proves
+   * durable.
+   */
   public boolean canRot() {
     settle();
     return proven.size() > 2;
   }
 
-  /** Whether all that was written is on the disk: then a process sees there what the disk holds. */
+  /** Whether all writes are durable, so that the page cache and the disk agree. */
   public boolean rests() {
     settle();
     return pending.isEmpty();
   }
 
-  /** Whether no ballot is being written, and none was damaged before. */
+  /**
+   * Reserves the term-and-vote file for corruption. Succeeds only once, and only while the node is
+   * up and not writing that file.
+   */
   public boolean ballotRests() {
     settle();
     boolean rests = !down && !ballotRotten && pending.stream().noneMatch(w -> w.ballot != null);
@@ -264,7 +279,10 @@ public final class DurableStateModel {
     return rests;
   }
 
-  /** Damages one of them. */
+  /**
+   * Corrupts a durable block. Mode 0 flips bits in one byte, 1 zeroes the block, and 2 overwrites
+   * it with the newest block.
+   */
   public void rot(int how, Prng random) {
     Region place = proven.get(random.nextInt(proven.size() - 2));
     Region other = proven.get(proven.size() - 1);
@@ -280,7 +298,7 @@ public final class DurableStateModel {
     }
   }
 
-  /** One block that is proven durable was written over another one. */
+  /** Simulates a misdirected write: zeroes one durable block and writes its bytes over another. */
   public void misdirect(Prng random) {
     int from = random.nextInt(proven.size() - 2);
     Region place = proven.get(from);
@@ -289,7 +307,7 @@ public final class DurableStateModel {
     byte[] bytes = new byte[(int) (place.to() - place.from())];
     place.file().read(ByteBuffer.wrap(bytes), place.from());
     place.file().damage(place.from(), new byte[bytes.length], false);
-    if (onto != from) { // and not over its end: the newest block may stand there
+    if (onto != from) { // Stay within the target, because the newest block may follow it.
       long most = Math.min(bytes.length, other.to() - other.from());
       other.file().damage(other.from(), Arrays.copyOf(bytes, (int) most), false);
     }
@@ -315,12 +333,13 @@ public final class DurableStateModel {
   }
 
   /**
-   * A start has read this. It must be what is durable and then, in order, some of what was written
-   * and not yet durable: all of it that was written, if nothing can have been lost. Or a leader's
-   * snapshot is durable that none of it holds: then that is all (durability D-i).
+   * Checks a recovered state and resets the model to it. Recovery must return the durable state
+   * plus a prefix of the pending writes, and all readable writes if the crash lost nothing.
+   * Alternatively, a durable snapshot from the leader replaces a log that lacks its last entry
+   * (durability D-i).
    *
-   * @param before the entry behind which the log begins that was found
-   * @return what is wrong with it, or {@code null}
+   * @param before the entry just before the first recovered entry
+   * @return the violation, or {@code null} if there is none
    */
   public @Nullable String recovered(LogTermModel found, EntryId before, Ballot vote, Marks marks) {
     settle();
@@ -332,7 +351,7 @@ public final class DurableStateModel {
     for (Write write : pending) {
       readable &= write.isReadable();
       if (readable && !mayHaveLost) {
-        agrees = false; // a process crash alone takes nothing that was written
+        agrees = false; // a process crash does not lose the page cache
       }
       known = write.ballot == null ? known : write.ballot;
       append(candidate, write);
@@ -353,11 +372,11 @@ public final class DurableStateModel {
                 + found
                 + " and "
                 + vote
-                + ", durable are "
+                + ", but the durable state is "
                 + log
                 + " and "
                 + ballot
-                + ", written but not forced up to "
+                + ", or with pending writes "
                 + candidate
                 + " and "
                 + known;

@@ -4,9 +4,12 @@ import io.bowline.raft.model.Message;
 import java.util.HashMap;
 import java.util.Map;
 
-/** When each round of heartbeats was first seen on the wire; a term has one leader. */
+/**
+ * Records when each heartbeat round was first sent. Term and round number identify a round because
+ * a term has only one leader.
+ */
 public final class HeartbeatRoundTimes {
-  /** Of a round that nobody has sent. */
+  /** The send time reported for an unknown round. */
   static final long NEVER = Long.MIN_VALUE / 2;
 
   private final Map<Long, Map<Long, Long>> byTerm = new HashMap<>();
@@ -15,7 +18,7 @@ public final class HeartbeatRoundTimes {
     byTerm.computeIfAbsent(beat.term(), term -> new HashMap<>()).putIfAbsent(beat.round(), now);
   }
 
-  /** Of the round that it answers. */
+  /** Returns the send time of the round that the reply acknowledges. */
   public long sentAt(Message.HeartbeatReply reply) {
     return byTerm.getOrDefault(reply.term(), Map.of()).getOrDefault(reply.round(), NEVER);
   }

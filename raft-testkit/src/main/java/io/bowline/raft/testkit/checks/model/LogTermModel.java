@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The terms of a log's entries, as runs: with log matching all that has to be known of a log, for
- * (index, term) names one entry and all before it (§5.3).
+ * A log reduced to the run-length encoded terms of its entries. This suffices to compare logs,
+ * because an index and term identify an entry and all entries before it (Raft paper, section 5.3).
  */
 public final class LogTermModel {
   private long[] firsts = new long[8];
@@ -27,7 +27,7 @@ public final class LogTermModel {
     return last;
   }
 
-  /** How many runs there are. */
+  /** Returns the number of runs of entries with equal terms. */
   public int count() {
     return count;
   }
@@ -36,13 +36,13 @@ public final class LogTermModel {
     return count == 0 ? 0 : terms[count - 1];
   }
 
-  /** 0 where there is no entry. */
+  /** Returns the term at the index, or 0 if there is no such entry. */
   public long termAt(long index) {
     if (index < 1 || index > last) {
       return 0;
     }
     int at = count - 1;
-    while (firsts[at] > index) { // what is asked for lies near the end
+    while (firsts[at] > index) { // most lookups are near the end
       at--;
     }
     return terms[at];
@@ -52,10 +52,11 @@ public final class LogTermModel {
     return term != 0 && termAt(index) == term;
   }
 
-  /** Puts entries there; what stood at the first of them and behind is dropped. */
+  /** Appends an inclusive range of entries, replacing all entries from {@code first} on. */
   void append(long first, long to, long term) {
     if (first > last + 1) {
-      throw new IllegalArgumentException("entries from " + first + " leave a gap behind " + last);
+      throw new IllegalArgumentException(
+          "entries from index " + first + " leave a gap after index " + last);
     }
     truncate(first - 1);
     if (count == 0 || terms[count - 1] != term) {
@@ -76,7 +77,7 @@ public final class LogTermModel {
     }
   }
 
-  /** Takes over what another log has up to that index, behind what is here. */
+  /** Appends the other log's entries from the end of this log up to index {@code to}. */
   public void extendFrom(LogTermModel other, long to) {
     for (int at = 0; at < other.count; at++) {
       long end = at + 1 < other.count ? other.firsts[at + 1] - 1 : other.last;

@@ -18,36 +18,35 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members whose votes and acknowledgements count: the directories that the founding record
- * names, and then those of the memberships in the log (identity 13). All of it is read from the
- * entries that are sent or written.
+ * The group's membership history, built from the bootstrap record and all membership entries sent
+ * or written. It determines which replicas' votes and acknowledgements count (identity 13).
  */
 public final class MemberIncarnations {
   /**
-   * A membership that is committed.
+   * A committed membership.
    *
-   * @param index of its entry; 0 for the founding record
-   * @param since when the first leader has said so
+   * @param index the index of its entry; 0 for the bootstrap record
+   * @param since when a leader first reported it as committed
    */
   public record Committed(long index, Membership membership, long since) {}
 
   private final Simulation simulation;
   private final LogTermModel log;
 
-  /** Every one that some node has, by index and term: only one of an index is ever committed. */
+  /** All membership entries seen, by index and term. At most one per index commits. */
   private final TreeMap<EntryId, Membership> written =
       new TreeMap<>(Comparator.comparingLong(EntryId::index).thenComparingLong(EntryId::term));
 
   private final List<Committed> history = new ArrayList<>();
   private final List<Consumer<MembershipAt>> watchers = new ArrayList<>();
 
-  /** Beside the log of what is committed. */
+  /** Creates a history that follows the given committed log. */
   public MemberIncarnations(Simulation simulation, LogTermModel log) {
     this.simulation = simulation;
     this.log = log;
   }
 
-  /** It is told of each membership entry when that is seen for the first time. */
+  /** Registers a listener that is called once for each new membership entry. */
   public void watch(Consumer<MembershipAt> watcher) {
     watchers.add(watcher);
   }
@@ -56,7 +55,7 @@ public final class MemberIncarnations {
     watchers.remove(watcher);
   }
 
-  /** A directory is complete under that record (identity 4). */
+  /** Records that a replica completed bootstrap with this record (identity 4). */
   public void founded(Membership record) {
     if (!record.equals(founding())) {
       history.clear();
@@ -64,47 +63,50 @@ public final class MemberIncarnations {
     }
   }
 
-  /** The record that some directory is complete under; null before there is one. */
+  /** Returns the completed bootstrap record, or null if there is none yet. */
   public @Nullable Membership founding() {
     return history.isEmpty() ? null : history.get(0).membership();
   }
 
-  /** A node sends or writes that membership. */
+  /** Records a membership entry that a node sent or wrote. */
   public void written(EntryId id, Membership membership) {
     if (written.putIfAbsent(id, membership) == null) {
       List.copyOf(watchers).forEach(watcher -> watcher.accept(new MembershipAt(id, membership)));
     }
   }
 
-  /** The log is committed to its last index, and was before to that one. */
+  /** Records the memberships committed since the previous commit index, {@code before}. */
   public void committed(long before) {
     for (MembershipAt at : in(log, before, log.last())) {
       history.add(new Committed(at.id().index(), at.membership(), simulation.now()));
     }
   }
 
-  /** The newest one that is committed; null before the group is founded. */
+  /** Returns the latest committed membership, or null before bootstrap. */
   public @Nullable Membership committed() {
     return history.isEmpty() ? null : history.get(history.size() - 1).membership();
   }
 
-  /** Those of the newest one that is committed, or those that the founders were given. */
+  /** Returns the latest committed group settings, or {@code initial} before bootstrap. */
   public GroupSettings settings(GroupSettings initial) {
     Membership now = committed();
     return now == null ? initial : now.settings();
   }
 
-  /** All that are committed, oldest first. */
+  /** Returns all committed memberships, oldest first. */
   public List<Committed> history() {
     return Collections.unmodifiableList(history);
   }
 
-  /** Those of that log behind one index and up to another, oldest first. */
+  /** Returns the log's memberships after the first index and up to the second, oldest first. */
   public List<MembershipAt> in(LogTermModel some, long behind, long upTo) {
     return between(behind, upTo, id -> some.holds(id.index(), id.term()));
   }
 
-  /** Those that a leader with that log has before its entry; its own may not be written yet. */
+  /**
+   * Returns the memberships before the entry in its leader's log, including those that the leader
+   * has sent but not yet written.
+   */
   public List<MembershipAt> before(EntryId entry, LogTermModel leaders) {
     return between(
         0,
@@ -112,12 +114,12 @@ public final class MemberIncarnations {
         id -> id.term() == entry.term() || leaders.holds(id.index(), id.term()));
   }
 
-  /** Those of all logs behind one index and up to another. */
+  /** Returns the memberships in any log after the first index and up to the second. */
   public List<MembershipAt> all(long behind, long upTo) {
     return upTo < behind ? List.of() : between(behind, upTo, id -> true);
   }
 
-  /** Those that are not committed and may still be. */
+  /** Returns the uncommitted memberships that can still commit. */
   public List<MembershipAt> pending() {
     return between(log.last(), Long.MAX_VALUE - 1, id -> id.term() >= log.lastTerm());
   }
@@ -135,7 +137,10 @@ public final class MemberIncarnations {
     return found;
   }
 
-  /** The last one of that log up to there, or the founding record; null before there is one. */
+  /**
+   * Returns the log's last membership up to the index, or else the bootstrap record. Null before
+   * bootstrap.
+   */
   public @Nullable Membership inForce(LogTermModel some, long upTo) {
     for (Map.Entry<EntryId, Membership> one : written.descendingMap().entrySet()) {
       EntryId id = one.getKey();
@@ -146,7 +151,10 @@ public final class MemberIncarnations {
     return founding();
   }
 
-  /** The one that was committed then, those that were committed since, and those that may be. */
+  /**
+   * Returns the membership that was committed at the given time, all later committed ones, and all
+   * pending ones.
+   */
   public List<Membership> since(long time) {
     List<Membership> all = new ArrayList<>();
     pending().forEach(at -> all.add(at.membership()));
@@ -159,13 +167,15 @@ public final class MemberIncarnations {
     return all;
   }
 
-  /** Whether the committed one is not joint, and no other one may follow it of itself. */
+  /**
+   * Whether no change is in progress: the committed membership is not joint and none is pending.
+   */
   public boolean rests() {
     Membership now = committed();
     return now == null || (!now.isJoint() && pending().isEmpty());
   }
 
-  /** The least that a bound of the group ever was, or may be. */
+  /** Returns the minimum of a setting over the initial settings and all membership entries. */
   public long least(GroupSettings initial, ToLongFunction<GroupSettings> bound) {
     return written.values().stream()
         .map(Membership::settings)
@@ -173,13 +183,13 @@ public final class MemberIncarnations {
         .reduce(bound.applyAsLong(initial), Math::min);
   }
 
-  /** Whether any membership that was ever sent or written names that directory. */
+  /** Whether any membership entry ever sent or written contains the replica. */
   public boolean everNamed(Peer directory) {
     return written.values().stream()
         .anyMatch(membership -> ReferenceQuorum.names(membership, directory));
   }
 
-  /** The index of the committed entry by which that directory is no member; 0 if there is none. */
+  /** Returns the index of the committed entry that removed the replica, or 0 if there is none. */
   public long removedAt(Peer directory) {
     for (int at = 1; at < history.size(); at++) {
       if (ReferenceQuorum.names(history.get(at - 1).membership(), directory)
@@ -190,7 +200,7 @@ public final class MemberIncarnations {
     return 0;
   }
 
-  /** Whether the membership that is committed names each member's directory. */
+  /** Whether every member of the committed membership has an incarnation. */
   public boolean all() {
     Membership now = committed();
     return now != null && now.members().stream().allMatch(member -> member.peer() != null);

@@ -10,11 +10,16 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Which membership may follow which, whatever anybody has asked for (§6, identity 17). */
+/**
+ * The rules for consecutive memberships (Raft paper, section 6; identity 17). Voters change only
+ * through a joint configuration, which is followed by its target. A new voter was a learner first.
+ * A removed replica is recorded with its removal index and never returns. Different IDs have
+ * different addresses.
+ */
 public final class MembershipTransitionRules {
   private MembershipTransitionRules() {}
 
-  /** That directory in another membership; null if it is not named there. */
+  /** Finds the member's replica in another membership. Returns null if it is absent. */
   public static @Nullable Member same(Membership other, Member member) {
     return other.members().stream()
         .filter(one -> Objects.equals(one.peer(), member.peer()))
@@ -23,9 +28,9 @@ public final class MembershipTransitionRules {
   }
 
   /**
-   * What is wrong with an entry behind those; null if nothing is.
+   * Describes the rule that the new membership violates, or returns null if it is legal.
    *
-   * @param earlier from the founding record on
+   * @param earlier all preceding memberships, starting with the bootstrap record
    */
   public static @Nullable String wrong(List<Membership> earlier, long index, Membership after) {
     Membership before = earlier.get(earlier.size() - 1);
@@ -34,13 +39,13 @@ public final class MembershipTransitionRules {
     for (Member member : after.members()) {
       if (same(before, member) == null
           && earlier.stream().anyMatch(one -> same(one, member) != null)) {
-        return member.peer() + " was removed, and is named again";
+        return member.peer() + " was added again after its removal";
       }
       if (after.members().stream()
           .anyMatch(
               other ->
                   other.address().equals(member.address()) && !other.id().equals(member.id()))) {
-        return "two ids are at " + member.address();
+        return "two node IDs share the address " + member.address();
       }
     }
     return wrong;
@@ -59,7 +64,7 @@ public final class MembershipTransitionRules {
             .toList();
     return left.equals(after.members()) && joint.settings().equals(after.settings())
         ? null
-        : "a joint configuration is followed by another than the one it leads to";
+        : "a joint configuration is not followed by its target configuration";
   }
 
   private static @Nullable String wrongBeginning(Membership before, Membership after) {
@@ -74,7 +79,7 @@ public final class MembershipTransitionRules {
     }
     for (Member member : after.members()) {
       if (member.role() != Role.LEARNER && same(before, member) == null) {
-        return member.id() + " votes and never was a learner";
+        return member.id() + " became a voter without being a learner first";
       }
     }
     return null;
@@ -92,6 +97,6 @@ public final class MembershipTransitionRules {
         after.removed().size() == Math.min(all.size(), Membership.MAX_REMOVED)
             && all.containsAll(after.removed())
             && after.removed().containsAll(all.subList(before.removed().size(), all.size()));
-    return isRight ? null : "it notes " + after.removed() + " as removed, and not " + all;
+    return isRight ? null : "the recorded removals are " + after.removed() + ", expected " + all;
   }
 }

@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** For how long machines and their clocks stood still: a caller there waits longer by as much. */
+/**
+ * Tracks how long machines were paused and their clocks were stopped, so that timeout checks can
+ * exclude that time.
+ */
 public final class PauseTracker {
   private static final long SLACK_NANOS = 250_000_000L;
 
@@ -19,22 +22,24 @@ public final class PauseTracker {
     this.simulation = simulation;
   }
 
-  /** So many of the first machines are for nodes; a client may be served by each of them. */
+  /**
+   * Sets how many of the lowest slots are nodes. The others are clients, which any node may serve.
+   */
   public void nodes(int count) {
     nodes = count;
   }
 
-  /** That machine stands still for so long. */
+  /** Records a pause of the machine. */
   public void frozen(int slot, long nanos) {
     frozen[slot] += nanos;
   }
 
-  /** For how long that machine stood still, and will, by what is known so far. */
+  /** Returns the machine's total pause time, including the remainder of a current pause. */
   public long frozen(int slot) {
     return frozen[slot];
   }
 
-  /** That machine's clock stands for so long while its processes run. */
+  /** Records that the machine's clock stops for this duration while its processes keep running. */
   public void clockStands(int slot, long nanos) {
     long from = simulation.now();
     for (Span before : spans) {
@@ -43,12 +48,17 @@ public final class PauseTracker {
     spans.add(new Span(slot, from, Math.max(from, simulation.now() + nanos)));
   }
 
-  /** That machine's clock stands until then, with its processes or without them. */
+  /**
+   * Records that the machine's clock is stopped until the given time, whether or not its processes
+   * run.
+   */
   public void clockStandsUntil(int slot, long time) {
     clockGoesSince[slot] = Math.max(clockGoesSince[slot], time);
   }
 
-  /** Whether the clock of a node that may have served that caller has stood since then. */
+  /**
+   * Whether any node that may have served the caller has had a stopped clock since the given time.
+   */
   public boolean mayHaveStoodSince(int caller, long time) {
     long goesSince =
         caller < nodes ? clockGoesSince[caller] : Arrays.stream(clockGoesSince).max().orElse(0);
@@ -56,18 +66,19 @@ public final class PauseTracker {
   }
 
   /**
-   * For how long that machine and its clock have run since a call, when it had stood for so long.
+   * Returns the elapsed time, excluding pauses and clock stops. {@code frozenBefore} is the
+   * machine's total pause time at {@code since}.
    */
   public long ran(int slot, long since, long frozenBefore) {
     return simulation.now() - since - (frozen[slot] - frozenBefore) - clockStood(slot, since);
   }
 
-  /** Clocks run up to 5 % slow, timers and stages are late. */
+  /** Whether a timeout was exceeded, allowing for a 5% slow clock and scheduling delay. */
   public static boolean isLate(long took, long within) {
     return took > within + within / 10 + SLACK_NANOS;
   }
 
-  /** For how long that machine's clock stood since then. */
+  /** Returns how long the machine's clock has been stopped since the given time. */
   private long clockStood(int slot, long since) {
     long stood = 0;
     for (Span span : spans) {
@@ -76,7 +87,7 @@ public final class PauseTracker {
     return stood;
   }
 
-  /** A span of time that a machine's clock did not see. */
+  /** An interval during which a machine's clock was stopped. */
   private record Span(int slot, long from, long until) {
     long within(long begin, long end) {
       return Math.max(0, Math.min(end, until) - Math.max(begin, from));

@@ -12,9 +12,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The committed entries, as the first node has reported each, kept outside all nodes. Each later
- * report of the same index, by any node in any life, must be equal: state machine safety (§5.4.3)
- * and equality.
+ * Checks State Machine Safety (Raft paper, section 5.4.3). Records each command when a node first
+ * applies it; every later application of that index must have the same command, reply and state
+ * hash. Also checks that acknowledged commands take effect exactly once and rejected commands never
+ * do.
  */
 public final class ReferenceLog<C, R> implements SessionModel.Replies {
   /**
@@ -32,7 +33,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     }
   }
 
-  /** So many are kept as they are, for the text of a failure. */
+  /** Number of recent reply objects kept for failure messages. */
   private static final int MOST_REPLIES = 4096;
 
   private final Simulation simulation;
@@ -58,7 +59,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     this.oracle = Oracle.of(application.model());
   }
 
-  /** The highest index that anybody has applied. */
+  /** Returns the highest command index applied by any node. */
   public long lastIndex() {
     return lastIndex;
   }
@@ -78,7 +79,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     return longestReply;
   }
 
-  /** Of each reply and each hash of a state that a node has had so far. */
+  /** Returns a running hash of all replies and state hashes that nodes have reported. */
   public long appliedHash() {
     return appliedHash;
   }
@@ -88,7 +89,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     return effective;
   }
 
-  /** A node applied a command and replied so. */
+  /** Checks and records a command that a node applied, with its reply. */
   public void applied(int slot, Applied applied, C command, R reply) {
     long index = applied.index();
     entries = grown(entries, index);
@@ -153,19 +154,20 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     }
   }
 
-  /** Of the node that has applied that entry first. */
+  /** Describes the reply of the first node that applied the entry. */
   private String firstAt(long index) {
     R reply = newestReplies.get(index);
     return name((int) firstSlots[(int) index])
         + " had replied "
-        + (reply == null ? "long before" : reply);
+        + (reply == null ? "(no longer retained)" : reply);
   }
 
-  /** A node begins with the state of a snapshot: it is the one that others had there. */
+  /** Checks that a state restored from a snapshot has the hash recorded for its index. */
   public void restored(int slot, long index, long state) {
     if (index > lastIndex || (index > 0 && states[(int) index] != state)) {
       throw simulation.failure(
-          "SNAPSHOT_IS_STATE", name(slot) + " restored another state than there was at " + index);
+          "SNAPSHOT_IS_STATE",
+          name(slot) + " restored a state that differs from the state at index " + index);
     }
   }
 
@@ -195,7 +197,8 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     requireNotRefused(serial, index);
     if (applied.timeNanos() < lastTime) {
       throw simulation.failure(
-          "REPLICATED_TIME", "it falls at " + index + ", from " + lastTime + told(command));
+          "REPLICATED_TIME",
+          "replicated time fell below " + lastTime + " at index " + index + told(command));
     }
     lastTime = applied.timeNanos();
     indexBySerial[serial] = index;
@@ -217,11 +220,12 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
   private void requireNotRefused(long serial, long index) {
     if (serial < refused.length && refused[(int) serial] != 0 && index != 0) {
       throw simulation.failure(
-          "DEFINITE_REFUSAL", "serial " + serial + " was refused and took effect at " + index);
+          "DEFINITE_REFUSAL",
+          "request " + serial + " was refused but took effect at index " + index);
     }
   }
 
-  /** A client was told that its command took effect there, with that reply. */
+  /** Checks that an acknowledged command was applied at the given index with the given reply. */
   public void acknowledged(long serial, long index, C command, R reply) {
     long known = indexOf(serial);
     if (known != index) {
@@ -236,24 +240,24 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     }
   }
 
-  /** Where it took effect; 0 if it did not. */
+  /** Returns the index at which the request took effect, or 0 if it has not. */
   public long indexOf(long serial) {
     return serial < indexBySerial.length ? indexBySerial[(int) serial] : 0;
   }
 
-  /** A client was told that its command never took effect and never will. */
+  /** Records a definite rejection. The command must never take effect. */
   public void refused(long serial) {
     refused = grown(refused, serial);
     refused[(int) serial] = 1;
     requireNotRefused(serial, indexOf(serial));
   }
 
-  /** Whether a query may be answered so, as of that index. */
+  /** Whether the model allows this reply to the query at the index. */
   public boolean mayAnswer(long index, C query, R reply) {
     return oracle == null || oracle.mayAnswer(index, new Request<>(query, true), reply);
   }
 
-  /** Why not. */
+  /** Describes the model's state and expected reply at the index, for a failure message. */
   public String whyNot(long index, C query) {
     return oracle == null
         ? "there is no model"

@@ -7,37 +7,46 @@ import io.bowline.raft.model.Peer;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Majorities (§6), counted without the core's own arithmetic, which may be what is wrong. */
+/**
+ * Quorum arithmetic (Raft paper, section 6), implemented independently of the core that is under
+ * test.
+ */
 public final class ReferenceQuorum {
   private ReferenceQuorum() {}
 
-  /** The voters that it leads to. */
+  /** Returns the voters of the new configuration. */
   public static List<Member> incoming(Membership membership) {
     return membership.members().stream()
         .filter(member -> member.role() == Role.VOTER || member.role() == Role.JOINING)
         .toList();
   }
 
-  /** The voters that it comes from; the same ones unless it is joint. */
+  /**
+   * Returns the voters of the old configuration. They equal the incoming voters unless the
+   * membership is joint.
+   */
   static List<Member> outgoing(Membership membership) {
     return membership.members().stream()
         .filter(member -> member.role() != Role.LEARNER && member.role() != Role.JOINING)
         .toList();
   }
 
-  /** Each set of voters of which it needs a majority. */
+  /**
+   * Returns the voter sets that each need a majority: two if the membership is joint, otherwise
+   * one.
+   */
   public static List<List<Member>> sides(Membership membership) {
     return membership.isJoint()
         ? List.of(incoming(membership), outgoing(membership))
         : List.of(incoming(membership));
   }
 
-  /** Whether that is true of a majority of each side. */
+  /** Whether the condition holds for a majority of every voter set. */
   public static boolean agree(Membership membership, Predicate<Member> isSo) {
     return sides(membership).stream().allMatch(voters -> agree(voters, isSo));
   }
 
-  /** Whether that is true of more than half of them. */
+  /** Whether the condition holds for a majority of the voters. */
   public static boolean agree(List<Member> voters, Predicate<Member> isSo) {
     return count(voters, isSo) > voters.size() / 2;
   }
@@ -50,12 +59,12 @@ public final class ReferenceQuorum {
     return count;
   }
 
-  /** Whether that member is that very directory (identity 13). */
+  /** Whether the member has the replica's node ID and incarnation (identity 13). */
   public static boolean is(Member member, Peer directory) {
     return directory.equals(member.peer());
   }
 
-  /** Whether one of its members is. */
+  /** Whether the replica is a member. */
   public static boolean names(Membership membership, Peer directory) {
     return membership.members().stream().anyMatch(member -> is(member, directory));
   }

@@ -17,8 +17,9 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator's wish, and what it means by the words of {@code RaftAdmin} alone: which differences
- * between two memberships it explains, and of which one it is true.
+ * A reference model of an operator's membership request, based only on the contract of {@code
+ * RaftAdmin}. It decides which membership transitions the request explains and which memberships
+ * satisfy it.
  */
 public final class RequestedMembershipChange {
   private final List<MemberChange> changes;
@@ -26,12 +27,15 @@ public final class RequestedMembershipChange {
   private final boolean forced;
   private final long askedAt;
 
-  /** The address of each node that is to come in. */
+  /** The address of each node to add. */
   private final Map<NodeId, String> added = new TreeMap<>();
 
   private final Map<NodeId, Role> roles = new TreeMap<>();
 
-  /** In which role each one goes: an id may stand twice, as a voter and as a learner. */
+  /**
+   * The role of each node to remove. The role matters because an ID can appear as both a voter and
+   * a learner.
+   */
   private final Map<NodeId, Role> removed = new TreeMap<>();
 
   private final Map<NodeId, String> moved = new TreeMap<>();
@@ -44,9 +48,9 @@ public final class RequestedMembershipChange {
   private boolean over;
 
   /**
-   * Of an operator who has read that membership.
+   * Creates a request based on the membership that the operator has read.
    *
-   * @param readIndex that he names; negative if he leaves it to the node
+   * @param readIndex the expected membership index; negative if the node chooses it
    */
   public RequestedMembershipChange(
       List<MemberChange> changes, Membership base, long readIndex, boolean forced, long askedAt) {
@@ -58,7 +62,7 @@ public final class RequestedMembershipChange {
     changes.forEach(this::note);
   }
 
-  /** Whether that node was asked for it, and it takes the vote from that id. */
+  /** Whether this request was sent to the slot and removes or demotes the given ID. */
   public boolean unseats(int slot, NodeId id) {
     return askedOf.contains(slot) && (removed.containsKey(id) || roles.get(id) == Role.LEARNER);
   }
@@ -86,7 +90,8 @@ public final class RequestedMembershipChange {
     } else if (change instanceof MemberChange.Settings set) {
       settings = set.settings();
     } else {
-      throw new IllegalArgumentException("no operator of the simulator asks for " + change);
+      throw new IllegalArgumentException(
+          "unsupported membership change in the simulator: " + change);
     }
   }
 
@@ -104,7 +109,7 @@ public final class RequestedMembershipChange {
     return changes;
   }
 
-  /** The membership that its operator has read. */
+  /** Returns the membership on which the operator based the request. */
   public Membership base() {
     return base;
   }
@@ -121,63 +126,65 @@ public final class RequestedMembershipChange {
     return askedAt;
   }
 
-  /** A node has said which index it went by. */
+  /** Records the expected membership index that a node reported using. */
   public void wasRead(long index) {
     readIndex = index;
   }
 
-  /** That node is asked. */
+  /** Records that the request was sent to the node. */
   public void askOf(int slot) {
     askedOf.add(slot);
     calls++;
   }
 
-  /** How often a node was asked for it. */
+  /** Returns how often the request has been sent. */
   public int calls() {
     return calls;
   }
 
-  /** A joint configuration is in a log that nobody else has asked for. */
+  /** Records that a joint configuration was appended that only this request explains. */
   public void decided() {
     decided = true;
   }
 
-  /** Whether the one call that was ever made has led to that. */
+  /** Whether the request was sent only once and its joint configuration was appended. */
   public boolean isDecidedAtOnce() {
     return decided && calls == 1;
   }
 
-  /** It has ended so that nothing more may come of it. */
+  /** Marks the request as finished, so it must cause no further entries. */
   public void end() {
     over = true;
   }
 
-  /** Whether that node may still append something for it. */
+  /** Whether the node may still append an entry for this request. */
   public boolean mayBeDoneBy(int slot) {
     return !over && askedOf.contains(slot);
   }
 
-  /** Whether another operator wants the same. */
+  /** Whether the other request asks for the same changes. */
   public boolean isLike(RequestedMembershipChange other) {
     return changes.equals(other.changes);
   }
 
-  /** Those that are to come in. */
+  /** Returns the IDs of the nodes to add. */
   public Set<NodeId> newcomers() {
     return added.keySet();
   }
 
-  /** Whether that node is to come in. */
+  /** Whether the request adds the node. */
   public boolean adds(NodeId id) {
     return added.containsKey(id);
   }
 
-  /** Whether it could change who votes. */
+  /** Whether the request could change the set of voters. */
   public boolean concernsVoters() {
     return !roles.isEmpty() || !removed.isEmpty();
   }
 
-  /** Who votes when it is done; one that comes in does so with whatever directory it has. */
+  /**
+   * Returns the voters after the change. Added nodes have no incarnation and so match any replica.
+   */
   public Membership plan() {
     Map<NodeId, Member> voters = new TreeMap<>();
     ReferenceQuorum.incoming(base).forEach(voter -> voters.put(voter.id(), voter.as(Role.VOTER)));
@@ -195,7 +202,7 @@ public final class RequestedMembershipChange {
     return voters.isEmpty() ? base : new Membership(List.copyOf(voters.values()), base.settings());
   }
 
-  /** Whether a member is the one that is to go, and not the directory that takes its place. */
+  /** Whether the request removes this member, as opposed to its replacement with the same ID. */
   private boolean goes(Member member) {
     if (!isRenewed(member.id())) {
       return removed.get(member.id()) == member.role();
@@ -208,7 +215,7 @@ public final class RequestedMembershipChange {
     return removed.containsKey(id) && added.containsKey(id);
   }
 
-  /** Whether all that it asks for is so there. */
+  /** Whether the membership contains all requested changes. */
   public boolean isTrueOf(Membership done) {
     return !done.isJoint()
         && done.members().stream().noneMatch(this::goes)
@@ -235,7 +242,7 @@ public final class RequestedMembershipChange {
         && member.attributes().equals(as.attributes());
   }
 
-  /** But for the levels, which are no operator's here. */
+  /** Compares the settings except for the levels, which simulated operators do not change. */
   public static boolean hasBounds(GroupSettings one, GroupSettings other) {
     return one.sessionLifetimeNanos() == other.sessionLifetimeNanos()
         && one.maxSessions() == other.maxSessions()
@@ -244,7 +251,10 @@ public final class RequestedMembershipChange {
         && one.leaseBoundNanos() == other.leaseBoundNanos();
   }
 
-  /** Whether each difference between one that is not joint and the next one was asked for. */
+  /**
+   * Whether this request accounts for every difference between a non-joint membership and its
+   * successor.
+   */
   public boolean explains(Membership before, Membership after) {
     for (Member old : before.members()) {
       Member now = MembershipTransitionRules.same(after, old);
@@ -262,7 +272,10 @@ public final class RequestedMembershipChange {
         || (settings != null && hasBounds(after.settings(), settings));
   }
 
-  /** The new directory of an id is all that the old one was. */
+  /**
+   * Whether the request adds this member. A new incarnation inherits the old one's priority and
+   * attributes.
+   */
   private boolean comes(Membership before, Member now) {
     Member old = isRenewed(now.id()) ? before.member(now.id()) : null;
     return now.address().equals(added.get(now.id()))

@@ -17,12 +17,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions that the committed entries of a group make, with their order and their replies
- * (docs/design/protocol.md): plain lists that are searched from end to end. Each node must keep the
- * same at each index, so that what all of them do wrong is seen, too.
+ * A simple reference implementation of the session table, driven by the committed entries
+ * (docs/design/protocol.md). Comparing nodes with it detects bugs that affect all nodes in the same
+ * way.
  */
 public final class SessionModel {
-  /** Tells of the reply to the command at an index what is kept of it here. */
+  /** Supplies the hash and length of the reply to the command at an index. */
   public interface Replies {
     int hash(long index);
 
@@ -42,13 +42,13 @@ public final class SessionModel {
   private GroupSettings settings;
   private long applied;
 
-  /** Of a group that is founded with these settings. */
+  /** Creates a model for a group with these initial settings. */
   public SessionModel(GroupSettings settings, Replies replies) {
     this.settings = settings;
     this.replies = replies;
   }
 
-  /** Somebody sends or writes that entry for the first time. */
+  /** Records an entry when it is first sent or written. */
   public void written(EntryBatch.Cursor entry) {
     Object what =
         switch (entry.type()) {
@@ -63,7 +63,7 @@ public final class SessionModel {
     }
   }
 
-  /** The hash of all that is kept when that entry of the log is applied. */
+  /** Returns the hash of the session table after the entry at the index is applied. */
   public long hashAt(long index, LogTermModel committed) {
     while (applied < index) {
       applied++;
@@ -162,7 +162,10 @@ public final class SessionModel {
     }
   }
 
-  /** As docs/design/protocol.md has it: a sum, in which order does not count but last uses do. */
+  /**
+   * Sums the session hashes, so the result depends on last-use times but not on list order
+   * (docs/design/protocol.md).
+   */
   private long hash() {
     long sum = 0;
     for (Session session : sessions) {

@@ -10,7 +10,7 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import org.junit.jupiter.api.Test;
 
-/** Each check of the ghost log is seen to fail when its property is broken by hand. */
+/** Violates each property that {@link ReferenceLog} checks. */
 class ReferenceLogTest {
   private static final LedgerOp FIRST = new LedgerOp(1, 0, 5, 0);
   private static final LedgerOp SECOND = new LedgerOp(2, 0, 6, 0);

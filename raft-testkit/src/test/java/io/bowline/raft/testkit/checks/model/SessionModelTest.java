@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The sessions that a log makes, and a node that keeps others. */
+/** Tests the reference session table and the detection of nodes that differ from it. */
 class SessionModelTest {
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
   private static final SessionKey KEY = new SessionKey(3, 4);
