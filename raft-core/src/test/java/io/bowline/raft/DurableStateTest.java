@@ -234,7 +234,7 @@ class DurableStateTest {
     assertThatThrownBy(() -> open(old, false, () -> {}))
         .isInstanceOf(RaftException.class)
         .hasMessageContaining("the log ends at")
-        .hasMessageContaining("an empty one, which is built anew");
+        .hasMessageContaining("an empty state, which will be rebuilt");
     close();
 
     Path other = root.resolve("b");
@@ -242,6 +242,6 @@ class DurableStateTest {
     Files.copy(place.resolve(STATE), other.resolve(STATE));
     assertThatThrownBy(() -> open(other, true, () -> {}))
         .isInstanceOf(RaftException.class)
-        .hasMessageContaining("holds the state of founding");
+        .hasMessageContaining("holds state with bootstrap ID");
   }
 }

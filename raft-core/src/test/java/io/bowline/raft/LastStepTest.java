@@ -97,7 +97,7 @@ class LastStepTest {
       assertThat(outcome(taken)).isInstanceOf(Outcome.NotCommitted.class);
       assertThat(outcome(node.propose("y"))).isInstanceOf(Outcome.NotCommitted.class);
       NodeStatus status = node.status().orTimeout(20, SECONDS).join();
-      assertThat(status.haltedBecause()).contains("the raft stage threw").contains("no timer");
+      assertThat(status.haltedBecause()).contains("the Raft stage threw").contains("no timer");
       assertThat(node.isLeader()).isFalse();
       breaks = false;
       assertThat(node.close(Duration.ofSeconds(10))).isTrue();

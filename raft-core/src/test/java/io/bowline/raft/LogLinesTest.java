@@ -63,7 +63,7 @@ class LogLinesTest {
         .anyMatch(
             line ->
                 line.contains(
-                    "term 0: started (members=[n1 VOTER local:1, n2 VOTER local:2, n3 VOTER local:3], log=empty behind 0"));
+                    "term 0: started (members=[n1 VOTER local:1, n2 VOTER local:2, n3 VOTER local:3], log=empty after 0"));
     assertThat(lines).anyMatch(line -> line.matches(".*: stopped \\(applied=[1-9]\\d*\\)"));
     assertThat(lines)
         .anyMatch(
@@ -83,7 +83,7 @@ class LogLinesTest {
         .startsWith("WARN node n1, group g, term ")
         .contains(
             ": no leader for 5 s: n2 cannot be reached at local:2",
-            "n3 does not count: it answers with directory");
+            "n3 does not count as a member: it has incarnation");
     assertThat(log.lines("if its disk was lost"))
         .filteredOn(line -> line.contains("node n1"))
         .hasSize(1);

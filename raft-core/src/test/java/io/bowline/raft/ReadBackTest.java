@@ -105,7 +105,7 @@ class ReadBackTest {
     assertThat(members.halted.values())
         .singleElement()
         .asString()
-        .contains("memory has run out")
+        .contains("out of memory")
         .contains("direct buffer memory");
     await().atMost(Duration.ofSeconds(20)).until(() -> members.anyLeaderTakes("after"));
     await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(behind).contains("after"));

@@ -169,7 +169,7 @@ class RecoveredGroupTest {
     assertThat(of("n3").machine().sum()).isEqualTo(before * 31 + "alone".hashCode());
     assertThat(of("n3").machine().applied).as("nothing is applied twice").isEqualTo(1);
     assertThatThrownBy(() -> open("n1", "new1", "n1", GroupBuilder::join))
-        .hasMessageContaining("holds the state of founding");
+        .hasMessageContaining("holds state with bootstrap ID");
     for (String id : List.of("n1", "n4")) {
       open(id, "new" + id.substring(1), "new" + id, GroupBuilder::join);
       change(admin -> admin.add(NodeId.of(id), "local:" + id.substring(1)));
@@ -190,7 +190,7 @@ class RecoveredGroupTest {
     recover("n3");
 
     assertThatThrownBy(() -> open("n3", "n3", "n1", ThreeMembers.LATER))
-        .hasMessageContaining("holds the state of founding");
+        .hasMessageContaining("holds state with bootstrap ID");
   }
 
   @Test

@@ -163,7 +163,7 @@ class SnapshotTest {
 
     begin(false, SnapshotCompression.NONE);
     await().untilAsserted(() -> assertThat(halted).isNotEmpty());
-    assertThat(halted.get(0)).contains("method with code 16", "SnapshotConfig.withCompression");
+    assertThat(halted.get(0)).contains("compression code 16", "SnapshotConfig.withCompression");
     stop();
     assertThat(committed(open(false, own).read("sum"))).isEqualTo(sum * 31 + "begins".hashCode());
   }

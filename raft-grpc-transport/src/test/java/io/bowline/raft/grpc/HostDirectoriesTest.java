@@ -236,7 +236,7 @@ class HostDirectoriesTest {
           .forEach(CompletableFuture::join);
       await()
           .atMost(Duration.ofSeconds(20))
-          .until(() -> !warnings.of("streams of n1 stay").isEmpty());
+          .until(() -> !warnings.of("streams to n1 stay").isEmpty());
       write(GOOD);
 
       await()
@@ -245,7 +245,7 @@ class HostDirectoriesTest {
                   GOOD.stream()
                       .map(first.groups()::get)
                       .allMatch(node -> node.status().join().durableIndex() >= 3));
-      assertThat(warnings.of("are ended")).isEmpty();
+      assertThat(warnings.of("are being reset")).isEmpty();
     } finally {
       released.complete("");
     }

@@ -101,7 +101,12 @@ class AdminTourTest {
     tour.done("snapshot", "a snapshot of");
     tour.note("meanwhile, in another terminal");
     tour.shows(
-        "admin events --watch 6", events.join(), 0, "leadership", "hands over", "taken at index");
+        "admin events --watch 6",
+        events.join(),
+        0,
+        "leadership",
+        "starting leadership transfer",
+        "taken at index");
     tour.settle("orders");
   }
 

@@ -181,7 +181,7 @@ final class TourRefusals {
         "full",
         view -> {
           tour.tell(1, "write full " + "x".repeat(1_000) + " 20");
-          return view.getTrouble().contains("no room");
+          return view.getTrouble().contains("no space");
         });
     tour.refused("set --sessions 5 --group full", "DISK_FULL");
     tour.refused("snapshot --group full", "DISK_FULL");

@@ -147,7 +147,7 @@ class LiveViewTest {
                 () -> cluster.leader().admin().transfer().join(),
                 TransferOutcome.Done.class::isInstance);
     shows("#members .leader", ((TransferOutcome.Done) moved).leader().value());
-    shows("#events", "hands over");
+    shows("#events", "starting leadership transfer");
     cluster.leader().admin().describe(NodeId.of("n1"), 0, List.of("zone a")).join();
     shows("#events", "membership: index");
     await().pollDelay(Duration.ofMillis(half)).forever().until(() -> true);

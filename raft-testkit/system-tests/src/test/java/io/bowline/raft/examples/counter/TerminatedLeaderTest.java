@@ -29,7 +29,7 @@ class TerminatedLeaderTest {
       assertThat(process.awaitExit(30)).isTrue();
       String next = cluster.nodes.name(cluster.leader());
       assertThat(Files.readString(cluster.nodes.log(old)))
-          .containsSubsequence("hands over the leadership", "role=FOLLOWER, leader=" + next);
+          .containsSubsequence("starting leadership transfer", "role=FOLLOWER, leader=" + next);
     }
   }
 }
