@@ -3,20 +3,23 @@ package io.bowline.raft.disk;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Told once how a write ended: before the call returned, or later on the caller's executor. */
+/**
+ * Callback for the result of a write. It is called exactly once, either before the write call
+ * returns or later on the caller's executor.
+ */
 @FunctionalInterface
 public interface Completion {
-  /** {@code failure} is {@code null} if all of it is durable now. */
+  /** Reports the result; {@code failure} is {@code null} if the entire write is durable. */
   void completed(@Nullable IOException failure);
 
-  /** A task that may fail, and blocks until it is done. */
+  /** A blocking I/O operation. */
   @FunctionalInterface
   interface Action {
-    /** Does it. */
+    /** Runs the operation. */
     void run() throws IOException;
   }
 
-  /** Runs that action now, and completes with how it ended. */
+  /** Runs {@code action} on this thread, then completes with its {@link IOException}, if any. */
   default void after(Action action) {
     IOException failure = null;
     try {

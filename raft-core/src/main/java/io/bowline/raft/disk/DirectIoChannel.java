@@ -16,15 +16,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way past the page cache: whole units only, in the file and in memory.
+ * A channel opened with O_DIRECT, which bypasses the page cache. File offsets, lengths and memory
+ * addresses must be multiples of the unit.
  *
- * @param unit bytes, a power of two
+ * @param unit the file system's block size in bytes, a power of two
  */
 record DirectIoChannel(FileChannel channel, int unit, FileStore store) {
   private static final GuardedLogger LOG = GuardedLogger.of(DirectIoChannel.class);
   private static final int MAX_UNIT = 4096;
 
-  /** To the file of that name, if its file system has such a way. */
+  /** Opens the file for direct I/O; returns null if that fails or is not supported. */
   static @Nullable DirectIoChannel open(Path path, StandardOpenOption... how) {
     try {
       Path directory = path.toAbsolutePath().getParent();
@@ -37,7 +38,7 @@ record DirectIoChannel(FileChannel channel, int unit, FileStore store) {
         FileChannel opened = FileChannel.open(path, options);
         return new DirectIoChannel(opened, (int) unit, store);
       }
-      tell(path, "its blocks have " + unit + " bytes");
+      tell(path, "unsupported block size of " + unit + " bytes");
     } catch (IOException | UnsupportedOperationException e) {
       tell(path, e.toString());
     }
@@ -45,7 +46,7 @@ record DirectIoChannel(FileChannel channel, int unit, FileStore store) {
   }
 
   private static void tell(Path path, String why) {
-    LOG.debug(path + ": through the page cache: " + why);
+    LOG.debug(path + ": direct I/O is unavailable, using the page cache: " + why);
   }
 
   boolean takes(ByteBuffer source, long position) {

@@ -6,27 +6,29 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The file system, and nothing else touches it. A name is durable only when its directory was
- * synced (durability F7). Safe from any thread; I/O threads must never be interrupted.
+ * The file system interface that storage uses for its I/O. Creating, renaming or deleting a file is
+ * durable only after its directory has been fsynced (durability F7).
+ *
+ * <p>Implementations must be thread-safe. Never interrupt a thread that is performing I/O.
  */
 public interface Disk {
-  /** Creates the directory and those above it; durable on return. */
+  /** Creates the directory and any missing parents. They are durable when this returns. */
   void createDirectories(Path directory) throws IOException;
 
-  /** Names of what is in the directory, sorted; empty if there is none. */
+  /** Returns the sorted names in the directory, or an empty list if it does not exist. */
   List<String> list(Path directory) throws IOException;
 
-  /** Whether there is such a file or directory. */
+  /** Returns whether the file or directory exists. */
   boolean exists(Path file) throws IOException;
 
   /** Opens an existing file for reading and writing. */
   DiskFile open(Path file) throws IOException;
 
   /**
-   * Opens existing files one after the other, each to be read once, front to back. A disk may read
-   * ahead, into the next file too.
+   * Opens existing files in order, each for one sequential read. An implementation may read ahead,
+   * including into the next file.
    *
-   * @param visitor gets each of them; what it throws ends the scan
+   * @param visitor receives each file; an exception from it aborts the scan
    */
   default void scan(List<Path> files, ScanVisitor visitor) throws IOException {
     for (Path file : files) {
@@ -39,8 +41,8 @@ public interface Disk {
   /** Reads the files of a scan. */
   interface ScanVisitor {
     /**
-     * Reads a file: calls {@link DiskFile#size} and {@link DiskFile#read} only, from the thread
-     * that scans, and not after it returned.
+     * Reads one file. It may call only {@link DiskFile#size} and {@link DiskFile#read}, on the
+     * scanning thread, and must not use the file after returning.
      */
     void visit(Path file, DiskFile open) throws IOException;
   }
@@ -48,25 +50,25 @@ public interface Disk {
   /** Creates a file that must not exist yet. */
   DiskFile create(Path file) throws IOException;
 
-  /** Replaces {@code to}, if there is one, atomically. */
+  /** Renames a file atomically, replacing {@code to} if it exists. */
   void rename(Path from, Path to) throws IOException;
 
   /** Removes a file. */
   void delete(Path file) throws IOException;
 
-  /** Makes creations, renames and deletions in it durable. */
+  /** Fsyncs the directory, which makes its file creations, renames and deletions durable. */
   void syncDirectory(Path directory) throws IOException;
 
-  /** How many bytes more can be written there; {@link Long#MAX_VALUE} if nobody knows. */
+  /** Returns the free space in bytes, or {@link Long#MAX_VALUE} if it is unknown. */
   default long usableBytes(Path directory) throws IOException {
     return Long.MAX_VALUE;
   }
 
   /**
-   * Takes the lock that keeps other processes (and other nodes of this one) out.
+   * Acquires a lock that excludes other processes and other nodes in this process.
    *
-   * @param holder the name of the holder, which a second one is told
-   * @throws IOException naming the holder, if it is held
+   * @param holder describes the caller; shown to anyone who fails to acquire the lock
+   * @throws IOException if the lock is held; the message names the holder
    */
   Closeable lock(Path file, String holder) throws IOException;
 }

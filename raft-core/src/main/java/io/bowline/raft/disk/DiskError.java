@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class DiskError {
   private DiskError() {}
 
-  /** Whether it goes away by itself or by an operator's hand: no room, no descriptors. */
+  /** Returns whether the error is a temporary shortage of disk space or file descriptors. */
   static boolean waits(IOException error) {
     for (Throwable at = error; at != null; at = at.getCause()) {
       if (at instanceof SyncFailedException) {
@@ -28,17 +28,17 @@ final class DiskError {
     return isNoSpace(error) || isNoDescriptors(error);
   }
 
-  /** ENOSPC, EDQUOT. */
+  /** Matches ENOSPC and EDQUOT. */
   static boolean isNoSpace(IOException error) {
     return says(error, "no space left") || says(error, "quota exceeded");
   }
 
-  /** EMFILE, ENFILE. */
+  /** Matches EMFILE and ENFILE. */
   static boolean isNoDescriptors(IOException error) {
     return says(error, "too many open files");
   }
 
-  /** EACCES, EROFS. */
+  /** Matches EACCES and EROFS. */
   static boolean isForbidden(IOException error) {
     for (Throwable at = error; at != null; at = at.getCause()) {
       if (at instanceof AccessDeniedException) {
@@ -58,10 +58,10 @@ final class DiskError {
     return false;
   }
 
-  /** In words. */
+  /** Describes the error, adding a remedy if the process is out of file descriptors. */
   static String told(IOException error) {
     return isNoDescriptors(error)
-        ? "no descriptors: the limit of open files of this process is reached, raise it: " + error
+        ? "out of file descriptors; raise the open file limit of this process: " + error
         : error.toString();
   }
 }

@@ -5,62 +5,67 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** An open file. Reads, and writes to other places of it, may run beside a write. */
+/** An open file. A write may run concurrently with reads, and with writes to other regions. */
 public interface DiskFile extends Closeable {
-  /** The largest {@link #writeUnit}. */
+  /** The maximum {@link #writeUnit}, in bytes. */
   int MOST_UNIT = 4096;
 
   /**
-   * Memory that any disk may take as it lies: a zeroed little-endian buffer outside the heap that
-   * begins at a multiple of every unit.
+   * Allocates a zeroed, little-endian direct buffer that is aligned to every possible {@link
+   * #writeUnit}, so a disk can use it without copying.
    */
   static ByteBuffer memory(int bytes) {
-    int whole = bytes + MOST_UNIT - 1 & -MOST_UNIT; // a slice ends at a multiple too
+    int whole = bytes + MOST_UNIT - 1 & -MOST_UNIT; // alignedSlice aligns the end too
     return ByteBuffer.allocateDirect(whole + MOST_UNIT)
         .alignedSlice(MOST_UNIT)
         .slice(0, bytes)
         .order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /** Its length in bytes. */
+  /** Returns the file's length in bytes. */
   long size() throws IOException;
 
-  /** Fills the buffer from that position, or as far as the file goes; how many bytes it got. */
+  /**
+   * Reads from {@code position} until the buffer is full or the file ends; returns the bytes read.
+   */
   int read(ByteBuffer target, long position) throws IOException;
 
   /**
-   * A power of two, at most 4096: writes that begin and end at multiples of it, in the file and in
-   * memory, are the cheap ones here. 1 if all are alike.
+   * Returns the preferred write alignment in bytes: a power of two up to 4096, or 1 if alignment
+   * does not matter. Writes are cheapest if offset, length and memory address are multiples of it.
    */
   default int writeUnit() {
     return 1;
   }
 
   /**
-   * By how many bytes the file can grow, where a large write beyond its end costs less than zeros
-   * written ahead and then overwritten. Negative if only writing zeros finds out.
+   * Returns the free space in bytes, if a large write past the end of this file is cheaper than
+   * preallocating zeros and overwriting them. A negative result tells the caller to preallocate.
    */
   default long roomToGrow() throws IOException {
     return -1;
   }
 
-  /** Writes all that remains in the buffer at that position, into the page cache at least. */
+  /**
+   * Writes the buffer's remaining bytes at {@code position}. Call {@link #force()} to make them
+   * durable.
+   */
   void write(ByteBuffer source, long position) throws IOException;
 
   /**
-   * Keeps other processes from claiming this file as long as it is open. Nothing where a disk has
-   * one process only.
+   * Locks this file against other processes until it is closed. The default does nothing, which
+   * suits a disk that only one process uses.
    *
-   * @throws IOException if another process has claimed it
+   * @throws IOException if another process has locked the file
    */
   default void claim() throws IOException {}
 
-  /** Makes all that was written durable (fdatasync) and blocks until it is. */
+  /** Fsyncs the file (fdatasync), blocking until all earlier writes are durable. */
   void force() throws IOException;
 
   /**
-   * The same without promising to block: the completion runs before this returns, or later on the
-   * executor that called. What is written meanwhile is not covered.
+   * Fsyncs the file, possibly asynchronously. {@code done} runs before this returns, or later on
+   * the caller's executor. Writes issued after this call are not covered.
    */
   void force(Completion done);
 }

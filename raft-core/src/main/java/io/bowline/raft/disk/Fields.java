@@ -6,34 +6,43 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * The form that all files of a directory share: the order of their bytes, their checksum, the range
- * of their numbers, and the form of a name.
+ * Encoding conventions shared by all storage files: little-endian byte order, CRC32C checksums, the
+ * valid range of numbers, and fixed-size names.
  */
 public final class Fields {
   /**
-   * The largest index, term, time or counter in a file: the sum of two of them never wraps, so that
-   * no damaged number leads past a check.
+   * The maximum index, term, time or counter in a file. The bound keeps a corrupt number from
+   * defeating a check through overflow.
    */
   public static final long MOST = 1L << 62;
 
-  /** A name takes so many bytes: its length, 1 to 63 ASCII characters, zeros (durability F0). */
+  /**
+   * Size of an encoded name: a length byte, 1 to 63 ASCII characters and zero padding (durability
+   * F0).
+   */
   public static final int NAME_BYTES = 64;
 
   private Fields() {}
 
-  /** A zeroed buffer on the heap. */
+  /** Allocates a zeroed, little-endian heap buffer. */
   public static ByteBuffer buffer(int bytes) {
     return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /** CRC32C of {@code length} bytes from {@code from} on; moves no position. */
+  /**
+   * Returns the CRC32C of {@code length} bytes at {@code from}, without moving the buffer's
+   * position.
+   */
   public static int checksum(ByteBuffer bytes, int from, int length, CRC32C crc) {
     crc.reset();
     update(crc, bytes, from, length);
     return (int) crc.getValue();
   }
 
-  /** Adds these bytes; moves no position. */
+  /**
+   * Adds {@code length} bytes at {@code from} to the checksum, without moving the buffer's
+   * position.
+   */
   public static void update(CRC32C crc, ByteBuffer bytes, int from, int length) {
     if (bytes.hasArray()) {
       crc.update(bytes.array(), bytes.arrayOffset() + from, length);
@@ -42,12 +51,12 @@ public final class Fields {
     }
   }
 
-  /** Whether a number of that kind may stand in a file. */
+  /** Returns whether the number is between 0 and {@link #MOST}, inclusive. */
   public static boolean isSane(long number) {
     return number >= 0 && number <= MOST;
   }
 
-  /** Writes a name there. */
+  /** Encodes a name at offset {@code at}. */
   public static void putName(ByteBuffer out, int at, String name) {
     byte[] ascii = name.getBytes(StandardCharsets.US_ASCII);
     out.put(at, (byte) ascii.length);
@@ -55,14 +64,14 @@ public final class Fields {
   }
 
   /**
-   * The name that stands there.
+   * Decodes the name at offset {@code at}.
    *
-   * @throws IllegalArgumentException if that is none
+   * @throws IllegalArgumentException if its length is invalid
    */
   public static String name(ByteBuffer in, int at) {
     int length = in.get(at);
     if (length < 1 || length >= NAME_BYTES) {
-      throw new IllegalArgumentException("a name of length " + length + " at byte " + at);
+      throw new IllegalArgumentException("invalid name length " + length + " at byte " + at);
     }
     byte[] ascii = new byte[length];
     in.get(at + 1, ascii);

@@ -18,17 +18,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The operating system's files, by positional I/O. What the log writes goes past the page cache if
- * the file system can do that, and through it otherwise, and so do long reads and what a scan
- * reads, by a thread of its own that is ahead; {@code force} is fdatasync in either case, blocks
- * the thread that called and completes on it. No mmap: its errors come as signals and its stalls as
- * page faults. An interrupt flag that is set does not harm it; an interrupt in the middle of a call
- * closes that channel, as the JDK has it: never interrupt a thread that writes.
+ * A {@link Disk} backed by the local file system, using positional I/O.
+ *
+ * <p>Aligned writes, long reads and scans use direct I/O if the file system supports it, and the
+ * page cache otherwise. A scan reads ahead on its own thread. {@code force} is a blocking fdatasync
+ * and completes on the calling thread. Files are not memory-mapped, because mmap reports errors as
+ * signals and stalls in page faults.
+ *
+ * <p>Thread-safe. An interrupt flag set before a call is harmless, but the JDK closes a channel
+ * that is interrupted during a call, so never interrupt a writing thread.
  */
 public final class FileDisk implements Disk {
   private final boolean mayPassCache;
 
-  /** The files of this machine. */
+  /** Creates a disk that uses direct I/O where possible. */
   public FileDisk() {
     this(true);
   }
@@ -37,14 +40,14 @@ public final class FileDisk implements Disk {
     this.mayPassCache = mayPassCache;
   }
 
-  /** The same, with every write through the page cache. */
+  /** Creates a disk that always uses the page cache. */
   public static FileDisk throughPageCache() {
     return new FileDisk(false);
   }
 
   @Override
   public void createDirectories(Path directory) throws IOException {
-    requireNoLink(directory); // those above it may be links: their owner chose so
+    requireNoLink(directory); // parent directories may be symbolic links
     makeDirectories(directory.toAbsolutePath().normalize());
   }
 
@@ -64,7 +67,7 @@ public final class FileDisk implements Disk {
       }
       syncDirectory(parent);
     } else if (Files.isReadable(parent)) {
-      syncDirectory(parent); // its maker may have died before its name was durable
+      syncDirectory(parent); // the process that created it may have crashed before this fsync
     }
   }
 
@@ -108,9 +111,11 @@ public final class FileDisk implements Disk {
     return new LocalDiskFile(file, channel(file, options), mayPassCache);
   }
 
-  /** Follows no link, and makes what only its owner may read: the log is everybody's data. */
+  /**
+   * Opens a file without following links. New files are owner-only, because they hold user data.
+   */
   static FileChannel channel(Path file, OpenOption... options) throws IOException {
-    requireNoLink(file); // says it in words; the option holds it
+    requireNoLink(file); // only for a clear message; NOFOLLOW_LINKS enforces the rule
     Set<OpenOption> all = new HashSet<>(List.of(options));
     all.add(LinkOption.NOFOLLOW_LINKS);
     return OpenRetry.open(() -> FileChannel.open(file, all, owned(file, "rw-------")));
@@ -119,7 +124,7 @@ public final class FileDisk implements Disk {
   private static void requireNoLink(Path file) throws IOException {
     if (Files.isSymbolicLink(file)) {
       throw new IOException(
-          file + " is a symbolic link, and is not followed: put what it names in its place");
+          file + " is a symbolic link, which is not allowed. Replace the link with its target");
     }
   }
 
@@ -144,7 +149,7 @@ public final class FileDisk implements Disk {
   @Override
   public void syncDirectory(Path directory) throws IOException {
     if (System.getProperty("os.name", "").startsWith("Windows")) {
-      return; // a directory cannot be opened there; NTFS journals its names by itself
+      return; // Windows cannot open a directory; NTFS journals directory changes itself
     }
     boolean interrupted = InterruptGuard.takeAway();
     try (FileChannel channel =
@@ -160,7 +165,7 @@ public final class FileDisk implements Disk {
     return Files.getFileStore(directory).getUsableSpace();
   }
 
-  /** Whether this process holds that lock. */
+  /** Returns whether this process holds the given lock file. */
   public static boolean isHeldHere(Path lock) throws IOException {
     return LockFile.isHeldByThisProcess(lock);
   }

@@ -6,26 +6,26 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A disk that hands all calls on to another one. Extend it to count, delay or bend some of them: it
- * inherits what a disk learns to say later. As safe from threads as the other one.
+ * A disk that forwards every call to a delegate, including methods that later releases add. Extend
+ * it to count, delay or alter calls. As thread-safe as the delegate.
  */
 public class ForwardingDisk implements Disk {
   private final Disk disk;
 
   /**
-   * Before a disk.
+   * Creates a forwarding disk.
    *
-   * @param disk takes the calls
+   * @param disk the delegate
    */
   protected ForwardingDisk(Disk disk) {
     this.disk = disk;
   }
 
   /**
-   * Stands before each file that is opened or created; the file itself unless overridden.
+   * Wraps each file that is opened or created. The default returns the file unchanged.
    *
-   * @param file of the other disk
-   * @return what the caller gets, mostly a {@link ForwardingDiskFile}
+   * @param file the delegate's file
+   * @return the file for the caller, usually a {@link ForwardingDiskFile}
    */
   protected DiskFile wrap(DiskFile file) {
     return file;

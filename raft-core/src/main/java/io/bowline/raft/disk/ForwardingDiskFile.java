@@ -4,16 +4,16 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A file that hands all calls on to another one; a subclass changes some of them. The two forces
- * are forwarded each on its own: to bend one, override both.
+ * A file that forwards every call to a delegate. The two {@code force} methods are forwarded
+ * separately, so override both to intercept fsyncs.
  */
 public class ForwardingDiskFile implements DiskFile {
   private final DiskFile file;
 
   /**
-   * Before a file.
+   * Creates a forwarding file.
    *
-   * @param file takes the calls
+   * @param file the delegate
    */
   protected ForwardingDiskFile(DiskFile file) {
     this.file = file;
@@ -29,7 +29,9 @@ public class ForwardingDiskFile implements DiskFile {
     return file.read(target, position);
   }
 
-  /** The other one's: a wrapper that says 1 here sends all writes through the page cache. */
+  /**
+   * Returns the delegate's unit. An override that returns 1 sends writes through the page cache.
+   */
   @Override
   public int writeUnit() {
     return file.writeUnit();

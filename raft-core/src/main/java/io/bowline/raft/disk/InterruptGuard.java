@@ -1,13 +1,13 @@
 package io.bowline.raft.disk;
 
 /**
- * A channel that meets a thread's interrupt flag closes, for everyone: around each call into one
- * the flag is taken away, and set again behind it for whom it was meant.
+ * Clears a thread's interrupt flag for the duration of a channel call. A channel that sees the flag
+ * closes itself, which would affect every other user of the file.
  */
 final class InterruptGuard {
   private InterruptGuard() {}
 
-  /** Whether it was set. */
+  /** Clears the interrupt flag and returns whether it was set. */
   static boolean takeAway() {
     return Thread.interrupted();
   }

@@ -9,18 +9,18 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of this machine. Short reads, and writes of odd lengths, go through the page cache; writes
- * of whole units and long reads go past it where the file system lets them: a log is written once
- * and seldom read, and each new page of the cache costs several times what its bytes do. The kernel
- * keeps both views alike as long as no two writes overlap in time.
+ * A file on the local file system. Aligned writes and long reads use direct I/O where supported,
+ * because a log is rarely read back and allocating a cache page costs several times as much as
+ * copying it. All other I/O uses the page cache. The kernel keeps both views consistent as long as
+ * writes are not concurrent.
  */
 final class LocalDiskFile implements DiskFile {
   private static final int MAX_READ = 1 << 20;
 
-  /** From here on a way past the cache is worth a copy that the kernel would have made. */
+  /** Minimum read size at which direct I/O is worth the extra copy in user space. */
   private static final int LONG_READ = 64 << 10;
 
-  /** Where the disk puts what a long read asked for. */
+  /** Aligned per-thread buffer for direct reads. */
   private static final ThreadLocal<ByteBuffer> PIECE =
       ThreadLocal.withInitial(() -> DiskFile.memory(MAX_READ));
 
@@ -31,9 +31,9 @@ final class LocalDiskFile implements DiskFile {
   private boolean tried;
 
   /**
-   * A file that was just opened under that name.
+   * Wraps a newly opened file.
    *
-   * @param mayPassCache whether whole units may go past the page cache
+   * @param mayPassCache whether direct I/O may be used
    */
   LocalDiskFile(Path path, FileChannel channel, boolean mayPassCache) {
     this.path = path;
@@ -41,7 +41,9 @@ final class LocalDiskFile implements DiskFile {
     this.mayPassCache = mayPassCache;
   }
 
-  /** Opened when it is asked for first: by then the file still bears its first name. */
+  /**
+   * Opens the direct channel lazily, by path. The first call must precede any rename of the file.
+   */
   private synchronized @Nullable DirectIoChannel direct() {
     if (mayPassCache && !tried) {
       tried = true;
@@ -78,7 +80,7 @@ final class LocalDiskFile implements DiskFile {
     try {
       if (channel.tryLock() == null) {
         throw new IOException(
-            path + " is in use by another process, although LOCK is free: it was removed");
+            path + " is in use by another process, whose LOCK file must have been deleted");
       }
     } catch (OverlappingFileLockException e) {
       throw new IOException(path + " is in use by another class loader of this process", e);
@@ -103,7 +105,7 @@ final class LocalDiskFile implements DiskFile {
     int end = target.limit();
     int got = 0;
     while (target.position() < end && got >= 0) {
-      // the JDK copies through a direct buffer as large as this, and keeps it for the thread
+      // Limit each read: the JDK allocates a direct buffer of this size and caches it per thread.
       target.limit(Math.min(end, target.position() + MAX_READ));
       got = channel.read(target, position + target.position() - start);
     }
@@ -111,7 +113,7 @@ final class LocalDiskFile implements DiskFile {
     return target.position() - start;
   }
 
-  /** Whole units around what is asked for, a piece at a time. */
+  /** Reads the aligned range that covers the request, one buffer at a time. */
   private static int readPast(DirectIoChannel past, ByteBuffer target, long position)
       throws IOException {
     ByteBuffer piece = PIECE.get();
@@ -123,7 +125,7 @@ final class LocalDiskFile implements DiskFile {
       piece.clear().limit((int) Math.min(piece.capacity(), units));
       int count = past.channel().read(piece, at - skipped) - skipped;
       if (count <= 0) {
-        break; // the file ends here
+        break; // end of file
       }
       target.put(
           piece.flip().position(skipped).limit(skipped + Math.min(count, target.remaining())));
@@ -150,7 +152,7 @@ final class LocalDiskFile implements DiskFile {
   public void force() throws IOException {
     boolean interrupted = InterruptGuard.takeAway();
     try {
-      channel.force(false); // fdatasync: a size that changed is written too
+      channel.force(false); // fdatasync, which also persists a changed file size
     } finally {
       InterruptGuard.giveBack(interrupted);
     }

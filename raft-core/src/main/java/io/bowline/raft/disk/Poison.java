@@ -4,17 +4,17 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * After a failed write or force nothing more is written: what the page cache shows and what the
- * disk holds are no longer known to agree, and only a restart with full recovery opens the
- * directory again (durability D-e).
+ * Records a storage's first fatal error and rejects all later writes. After a failed write or fsync
+ * the page cache may differ from the disk, so only a restart with full recovery may use the
+ * directory again (durability D-e). Thread-safe.
  */
 public final class Poison {
   private volatile @Nullable IOException first;
 
-  /** Of a directory in which nothing has failed. */
+  /** Creates an instance with no recorded failure. */
   public Poison() {}
 
-  /** Notes the first failure; returns what to complete with. */
+  /** Records {@code failure} if it is the first one, and returns it. */
   public IOException by(IOException failure) {
     if (first == null) {
       first = failure;
@@ -26,7 +26,7 @@ public final class Poison {
     return first != null;
   }
 
-  /** Whether it refused a write, completing it. */
+  /** If a failure was recorded, completes {@code done} with an error and returns true. */
   public boolean refuses(Completion done) {
     IOException cause = first;
     if (cause == null) {

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
-/** A part of an {@link ReadAheadFile} that comes from the disk, or has come. */
+/** A region of a {@link ReadAheadFile} that is being prefetched or has been read. */
 final class ReadAheadChunk {
   private final ReadAheadFile file;
   private final long start;
@@ -15,7 +15,7 @@ final class ReadAheadChunk {
   private final int length;
   private final CompletableFuture<Void> reading;
 
-  /** Has the memory filled by that thread. */
+  /** Starts filling {@code bytes} on the {@code reader} executor. */
   ReadAheadChunk(ReadAheadFile file, long start, ByteBuffer bytes, Executor reader) {
     this.file = file;
     this.start = start;
@@ -44,7 +44,7 @@ final class ReadAheadChunk {
     return start + length;
   }
 
-  /** Waits until the disk is done with it; no interrupt ends that. */
+  /** Waits uninterruptibly for the read to finish. */
   void await() throws IOException {
     try {
       reading.join();
@@ -56,12 +56,12 @@ final class ReadAheadChunk {
     }
   }
 
-  /** Its memory, once the disk is done with it, well or not. */
+  /** Waits for the read to finish, ignoring failure, and returns the buffer for reuse. */
   ByteBuffer abandon() {
     return reading.handle((nothing, failure) -> bytes).join();
   }
 
-  /** Moves bytes from that offset on; how many. */
+  /** Copies from the given file offset into {@code target}; returns the number of bytes copied. */
   int copy(long offset, ByteBuffer target) {
     int from = (int) (offset - start);
     int count = Math.min(target.remaining(), length - from);

@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/** One file of a {@link ReadAheadScanner}. What lies behind the piece that is seen is read anew. */
+/**
+ * A read-only file in a {@link ReadAheadScanner}. A read before the current chunk falls back to an
+ * ordinary file read.
+ */
 final class ReadAheadFile implements DiskFile {
   private final ReadAheadScanner scan;
   private final Path path;
@@ -71,7 +74,9 @@ final class ReadAheadFile implements DiskFile {
     return target.position() - begin;
   }
 
-  /** Null if its piece is not seen any more. */
+  /**
+   * Advances to the chunk that contains the offset; returns null if the scan has already passed it.
+   */
   private @Nullable ReadAheadChunk pieceAt(long offset) throws IOException {
     ReadAheadChunk seen = piece;
     while (seen == null || seen.end() <= offset) {
@@ -98,14 +103,14 @@ final class ReadAheadFile implements DiskFile {
   void fill(ByteBuffer bytes, long offset, int length) throws IOException {
     bytes.clear();
     while (bytes.position() < length) {
-      int done = bytes.position() & -unit; // only at the file's end anything else is normal
+      int done = bytes.position() & -unit; // a read normally ends unaligned only at end of file
       bytes.position(done);
       if (channel.read(bytes, offset + done) <= 0 || bytes.position() - done < unit) {
         break;
       }
     }
     if (bytes.position() < length) {
-      throw new IOException(path + " ends before its " + size + " bytes do");
+      throw new IOException(path + " is shorter than the expected " + size + " bytes");
     }
   }
 
@@ -125,10 +130,10 @@ final class ReadAheadFile implements DiskFile {
   }
 
   private UnsupportedOperationException readOnly() {
-    return new UnsupportedOperationException(path + " is open to be scanned");
+    return new UnsupportedOperationException(path + " is read-only during a scan");
   }
 
-  /** Nothing of it is being read any more. */
+  /** Must be called only after all prefetches of this file have finished. */
   @Override
   public void close() throws IOException {
     try (channel) {

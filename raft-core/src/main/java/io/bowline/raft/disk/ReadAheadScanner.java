@@ -12,19 +12,18 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Files that are read once, one after the other, each front to back in large pieces: while the
- * caller looks at one piece the next ones come from the disk, beyond the end of the file into the
- * next one. The disk never waits for the caller as long as the caller is the faster of the two. For
- * one thread.
+ * Reads a list of files sequentially in large chunks. While the caller processes one chunk, a
+ * background thread prefetches the next ones, continuing into the next file. The disk stays busy as
+ * long as the caller keeps up. Not thread-safe.
  */
 final class ReadAheadScanner implements Closeable {
   /**
-   * Of a file's pieces but the last, a multiple of every unit of a {@link DirectIoChannel}. The
-   * kernel asks a device for 4 MiB at a time at most.
+   * Chunk size: a multiple of every {@link DirectIoChannel} unit, and larger than the 4 MiB that
+   * the kernel requests from a device at once.
    */
   static final int PIECE_BYTES = 8 << 20;
 
-  /** One that the caller looks at, one that the disk fills, and one for it to go on with. */
+  /** One chunk for the caller, one being read, and one queued for reading. */
   private static final int PIECES = 3;
 
   private static final Memory MEMORY = new Memory();
@@ -44,8 +43,8 @@ final class ReadAheadScanner implements Closeable {
   private long plannedTo;
 
   /**
-   * For all pieces, in one block: where the kernel has large pages for it, a disk may be several
-   * times as fast. One scan of this process uses it after the other.
+   * Caches the buffer that backs all chunks, for reuse by later scans. A single allocation can use
+   * huge pages, which makes some disks several times faster.
    */
   private static final class Memory {
     private @Nullable SoftReference<ByteBuffer> spare;
@@ -75,7 +74,7 @@ final class ReadAheadScanner implements Closeable {
     return thread;
   }
 
-  /** The next of the files; the one before is closed. */
+  /** Closes the current file and returns the next one. */
   ReadAheadFile next() throws IOException {
     leave();
     if (opened.isEmpty()) {
@@ -87,7 +86,7 @@ final class ReadAheadScanner implements Closeable {
     return next;
   }
 
-  /** The current file's next piece, in place of the one that was seen; there must be one. */
+  /** Releases the current chunk and returns the file's next chunk, which must exist. */
   ReadAheadChunk turn() {
     release();
     readOn();
@@ -104,7 +103,7 @@ final class ReadAheadScanner implements Closeable {
     }
   }
 
-  /** Hands the disk what memory there is. */
+  /** Starts a read into every free buffer. */
   private void readOn() {
     while (!free.isEmpty()) {
       ReadAheadFile file = planned;
@@ -117,7 +116,7 @@ final class ReadAheadScanner implements Closeable {
     }
   }
 
-  /** If it fails, the reader that comes to that file is told: {@link #next} tries again. */
+  /** Ignores a failure, because {@link #next} retries and reports it on reaching that file. */
   private boolean opensNext() {
     try {
       openNext();
@@ -129,13 +128,13 @@ final class ReadAheadScanner implements Closeable {
 
   private void openNext() throws IOException {
     ReadAheadFile file = ReadAheadFile.open(this, files.get(openedFiles), mayPassCache);
-    openedFiles++; // not if it failed: a file is never skipped
+    openedFiles++; // only on success, so that no file is skipped
     opened.add(file);
     planned = file;
     plannedTo = 0;
   }
 
-  /** What was read of the current file and not asked for is of no interest, as are its failures. */
+  /** Closes the current file, discarding unused prefetched chunks and their errors. */
   private void leave() throws IOException {
     ReadAheadFile left = current;
     if (left == null) {

@@ -3,31 +3,34 @@ package io.bowline.raft.disk;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The files on disk cannot be used. The message says file, offset, indexes and the way out. */
+/**
+ * Thrown when stored data cannot be read, written or trusted. Where they apply, the message gives
+ * the file, offset, affected indexes and remedy.
+ */
 public final class StorageException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  /** Where an operator reads on: what every refusal to start ends with. */
+  /** Message suffix that points to the runbook for corrupt storage. */
   public static final String WAYS_OUT = "Ways out: docs/operations/damaged-log.md";
 
-  /** The same, where a directory may be a copy of another one. */
+  /** Message suffix that points to the runbook for copied or restored directories. */
   public static final String COPIES = "Ways out: docs/operations/copies.md";
 
   private final boolean retryable;
 
-  /** With all of it in the message. */
+  /** Creates an exception that is not retryable. */
   public StorageException(String message) {
     super(message);
     retryable = false;
   }
 
-  /** With the error that the disk gave. */
+  /** Creates an exception that is retryable if its cause is. */
   public StorageException(String message, Throwable cause) {
     super(message, cause);
     retryable = cause instanceof IOException error && DiskError.waits(error);
   }
 
-  /** In the words of whoever could not read what a file holds. */
+  /** Wraps a decoding error, using its message. */
   public StorageException(IllegalArgumentException cause) {
     this(String.valueOf(cause.getMessage()), cause);
   }
@@ -37,41 +40,44 @@ public final class StorageException extends IOException {
     this.retryable = retryable;
   }
 
-  /** Of an error that no later call makes good, whatever it was. */
+  /** Creates an exception that is not retryable, regardless of its cause. */
   static StorageException lasting(String message, Throwable cause) {
     return new StorageException(message, cause, false);
   }
 
-  /** There is not the room that something would take. */
+  /** Creates a retryable exception for a lack of disk space. */
   public static StorageException full(String message) {
     return new StorageException(message, null, true);
   }
 
-  /** The same, unless the error says it all already. */
+  /** Wraps {@code cause} with the context {@code what}, unless it is already a StorageException. */
   public static StorageException of(String what, IOException cause) {
     return cause instanceof StorageException said
         ? said
         : new StorageException(what + " (" + DiskError.told(cause) + ")", cause);
   }
 
-  /** Whether that error goes away by itself or by an operator's hand: no room, no descriptors. */
+  /** Returns whether the error is a temporary shortage of disk space or file descriptors. */
   public static boolean isRetryable(IOException error) {
     return DiskError.waits(error);
   }
 
-  /** Whether this process may not open a file: that says nothing of what the file holds. */
+  /**
+   * Returns whether the error is a permission problem, which does not imply that the file is
+   * corrupt.
+   */
   public static boolean isForbidden(IOException error) {
     return DiskError.isForbidden(error);
   }
 
-  /** The error, in words of ours where those of the system do not say what to do. */
+  /** Adds context and a remedy to a file descriptor shortage; returns other errors unchanged. */
   public static IOException inWords(String what, IOException error) {
     return DiskError.isNoDescriptors(error) ? of(what, error) : error;
   }
 
   /**
-   * Whether the same call can succeed later: the disk lacked room or the process descriptors, and
-   * what is on disk is not to blame.
+   * Returns whether the call may succeed later: it failed for lack of disk space or file
+   * descriptors, not because of the stored data.
    */
   public boolean retryable() {
     return retryable;

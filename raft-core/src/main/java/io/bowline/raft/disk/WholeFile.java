@@ -5,17 +5,17 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** Small files, read and replaced as a whole. */
+/** Helpers for small files that are read and replaced in one piece. */
 public final class WholeFile {
   private WholeFile() {}
 
-  /** All of a file that is not larger than that. */
+  /** Reads an entire file; fails if it is larger than {@code maxBytes}. */
   public static byte[] read(Disk disk, Path file, int maxBytes) throws IOException {
     try (DiskFile open = disk.open(file)) {
       long size = open.size();
       if (size > maxBytes) {
         throw new StorageException(
-            file + " has " + size + " bytes, more than the " + maxBytes + " it could have");
+            file + " has " + size + " bytes, which exceeds the limit of " + maxBytes);
       }
       ByteBuffer bytes = ByteBuffer.allocate((int) size);
       int got = open.read(bytes, 0);
@@ -23,7 +23,7 @@ public final class WholeFile {
     }
   }
 
-  /** Makes a file of these bytes, durable but for its name; replaces one that was left behind. */
+  /** Writes and fsyncs a file, replacing any existing one. Does not fsync the directory. */
   public static void write(Disk disk, Path file, byte[] bytes) throws IOException {
     deleteIfThere(disk, file);
     try (DiskFile open = disk.create(file)) {
@@ -32,13 +32,13 @@ public final class WholeFile {
     }
   }
 
-  /** Gives a durable file its name, durably (durability F7). */
+  /** Renames a file that is already fsynced, then fsyncs the directory (durability F7). */
   public static void publish(Disk disk, Path from, Path to) throws IOException {
     disk.rename(from, to);
     syncParent(disk, to);
   }
 
-  /** Makes the names beside that file durable. */
+  /** Fsyncs the directory that contains the file. */
   public static void syncParent(Disk disk, Path file) throws IOException {
     Path parent = file.getParent();
     if (parent != null) {
@@ -46,7 +46,7 @@ public final class WholeFile {
     }
   }
 
-  /** Removes a file if there is one. */
+  /** Deletes the file if it exists. */
   public static void deleteIfThere(Disk disk, Path file) throws IOException {
     if (disk.exists(file)) {
       disk.delete(file);

@@ -1,7 +1,6 @@
 /**
- * This machine's files: the SPI of a disk, the one that ships, and what is common to all files of a
- * directory (how fields stand in them, how small ones are replaced, what follows a failed write).
- * Uses {@code model} only; nothing else in the library touches a file. Begin with {@code Disk}.
+ * File system access: the {@code Disk} interface, its local implementation, and helpers for field
+ * encoding, atomic file replacement and write failures. Depends only on {@code model}.
  */
 @NullMarked
 package io.bowline.raft.disk;

@@ -16,15 +16,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The owner of a directory, and the state of its founding (durability F0).
+ * Identifies the replica that owns a storage, and records its bootstrap state (durability F0).
+ * Immutable.
  *
- * @param incarnation drawn when the directory was made
- * @param before earlier incarnations whose segments may still be here, oldest first
- * @param list the membership as it was given to the bootstrap
- * @param founding the founding record, and whether it is complete (identity 1)
- * @param starts this start and those before it (identity 11)
- * @param past how it came to its group
- * @param fence why it may not be opened any more (identity 12); {@code null} if it may
+ * @param incarnation random ID assigned when the replica was created
+ * @param before earlier incarnations whose log segments may remain, oldest first
+ * @param list the initial membership passed to bootstrap
+ * @param founding the bootstrap record and its state (identity 1)
+ * @param starts the current and recent boot IDs (identity 11)
+ * @param past whether the replica joined its group, and its forced recoveries
+ * @param fence why the storage must not be opened (identity 12), or {@code null} if it is not
+ *     fenced
  */
 public record Identity(
     ClusterId cluster,
@@ -40,15 +42,15 @@ public record Identity(
   private static final int LONGEST_REASON = 1_000;
   private static final int MOST_BEFORE = 4096;
 
-  /** Keeps the list of earlier incarnations. */
+  /** Copies the list of earlier incarnations. */
   public Identity {
     before = List.copyOf(before);
   }
 
   /**
-   * Of a directory that is made now.
+   * Creates the identity of a new replica.
    *
-   * @param founding fresh, or joining: then the list has this node alone
+   * @param founding fresh or joining; if joining, {@code list} contains only this node
    */
   public static Identity begun(
       ClusterId cluster,
@@ -72,10 +74,7 @@ public record Identity(
         null);
   }
 
-  /**
-   * The same directory under a new incarnation, which was never started and is not fenced (identity
-   * 16, 19).
-   */
+  /** Returns a copy with a new incarnation, a reset boot counter and no fence (identity 16, 19). */
   public Identity reborn(Incarnation next, Founding ofGroup, Past since, long nonce) {
     List<Incarnation> earlier =
         new ArrayList<>(
@@ -95,68 +94,82 @@ public record Identity(
     return list;
   }
 
-  /** This start. */
+  /** Returns the current boot ID. */
   public StartPair current() {
     return starts.current();
   }
 
-  /** The number of this start: one more than of the one before. */
+  /** Returns the boot counter, which increases by one on every start. */
   public long startCounter() {
     return starts.counter();
   }
 
-  /** Whether one of the last 4,096 starts of this directory was that one (identity 12). */
+  /** Returns whether {@code pair} is one of this replica's last 4,096 boot IDs (identity 12). */
   public boolean holds(StartPair pair) {
     return starts.holds(pair);
   }
 
-  /** Whether it was told that it is a copy. */
+  /**
+   * Returns whether the replica is fenced, for example because a peer found it to be a restored
+   * copy.
+   */
   public boolean fenced() {
     return fence != null;
   }
 
-  /** The same directory, started once more. */
+  /** Returns a copy with the next boot ID. */
   public Identity nextStart(long nonce) {
     return with(founding, starts.next(nonce), fence);
   }
 
-  /** The same directory, further in its founding (identity 2 to 4). */
+  /**
+   * Returns a copy with an advanced bootstrap state (identity 2 to 4).
+   *
+   * @throws IllegalStateException if the transition is not allowed
+   */
   public Identity movedTo(Founding next) {
     if (founding.isComplete()) {
       throw new IllegalStateException(
-          "the founding is complete under " + founding.id() + ", and stays so");
+          "cannot change bootstrap state: already complete with bootstrap ID " + founding.id());
     }
     if (next.state().compareTo(founding.state()) < 0) {
       throw new IllegalStateException(
-          "a founding that is " + founding.state() + " is not " + next.state() + " again");
+          "cannot move bootstrap state backwards from " + founding.state() + " to " + next.state());
     }
     if (founding.mayHaveLog() && (!next.isComplete() || founding.excludes(next))) {
       throw new IllegalStateException(
-          "its log is of founding " + founding.id() + ", and does not enter " + next.id());
+          "the log belongs to bootstrap ID "
+              + founding.id()
+              + " and cannot join bootstrap ID "
+              + next.id());
     }
     return with(next, starts, fence);
   }
 
-  /** The same directory, fenced. */
+  /** Returns a fenced copy. The reason is truncated to 1,000 characters. */
   public Identity fencedBecause(String why) {
     String reason = why.isBlank() ? "no reason was given" : why;
     return with(founding, starts, reason.substring(0, Math.min(reason.length(), LONGEST_REASON)));
   }
 
-  /** The same directory, no longer fenced: what was begun on it has ended. */
+  /** Returns a copy without a fence, for an offline operation that has finished. */
   public Identity unfenced() {
     return with(founding, starts, null);
   }
 
-  /** durability O2: nothing that could be promised is written before the group is founded. */
+  /**
+   * Throws {@link IllegalStateException} unless bootstrap is complete. No vote or entry may be
+   * written before then (durability O2).
+   */
   public void requireFounded() {
     if (!founding.isComplete()) {
       throw new IllegalStateException(
-          "a write before the founding is complete (identity 6): it is " + founding.state());
+          "cannot write before bootstrap is complete (identity 6): the state is "
+              + founding.state());
     }
   }
 
-  /** Refuses the directory of somebody else (identity 6). */
+  /** Throws if this identity belongs to another cluster, group or node (identity 6). */
   public void requireOwner(String where, ClusterId ofCluster, GroupId ofGroup, NodeId ofNode)
       throws StorageException {
     requireSame(where, "cluster", cluster.value(), ofCluster.value());
@@ -164,7 +177,7 @@ public record Identity(
     requireSame(where, "node", node.value(), ofNode.value());
   }
 
-  /** Refuses a file or a directory that names another owner, with both names. */
+  /** Throws if the owner name found in a file differs from the expected one. */
   public static void requireSame(String where, String what, String found, String wanted)
       throws StorageException {
     if (!found.equals(wanted)) {
@@ -180,7 +193,7 @@ public record Identity(
     }
   }
 
-  /** Refuses a directory that was told that it is a copy (identity 12). */
+  /** Throws if the replica is fenced (identity 12). */
   public void requireNotFenced(String where) throws StorageException {
     if (fenced()) {
       throw new StorageException(where + " is fenced: " + fence + ". " + StorageException.COPIES);
@@ -191,16 +204,16 @@ public record Identity(
     return new Identity(cluster, group, node, incarnation, before, list, ofGroup, all, past, why);
   }
 
-  /** Whether a segment of that incarnation may be here. */
+  /** Returns whether {@code other} is this replica's current incarnation or an earlier one. */
   public boolean owns(Incarnation other) {
     return incarnation.equals(other) || before.contains(other);
   }
 
   /**
-   * How a directory came to its group.
+   * A replica's history of joining and forced recovery.
    *
-   * @param joined whether it was made to be added, by a join or a renewal, and founded nothing
-   * @param recoveries the last 64 that an operator made of it, oldest first
+   * @param joined whether it was created by a join or renewal, rather than as an initial member
+   * @param recoveries the last 64 forced recoveries, oldest first
    */
   public record Past(boolean joined, List<Recovered> recoveries) {
     private static final int KEPT = 64;
@@ -211,14 +224,16 @@ public record Identity(
           List.copyOf(recoveries.subList(Math.max(0, recoveries.size() - KEPT), recoveries.size()));
     }
 
-    /** With one recovery more. */
+    /** Returns a copy with one more recovery. */
     public Past and(Recovered next) {
       List<Recovered> all = new ArrayList<>(recoveries);
       all.add(next);
       return new Past(joined, all);
     }
 
-    /** Whether what that founding had up to that index was taken over by a recovery. */
+    /**
+     * Returns whether a recovery kept the entries up to {@code index} from the given bootstrap ID.
+     */
     public boolean inherits(FoundingId founding, long index) {
       return recoveries.stream()
           .anyMatch(one -> one.from().equals(founding) && index < one.entry().index());
@@ -226,38 +241,39 @@ public record Identity(
   }
 
   /**
-   * One recovery (identity 19).
+   * One forced recovery (identity 19).
    *
-   * @param from the founding that it has ended
-   * @param entry the membership of this member alone: the entries before it are of {@code from}
+   * @param from the bootstrap ID before the recovery
+   * @param entry the single-member membership entry that it appended; earlier entries belong to
+   *     {@code from}
    */
   public record Recovered(FoundingId from, EntryId entry) {}
 
   /**
-   * The starts of a directory (identity 11).
+   * A replica's boot ID history (identity 11).
    *
-   * @param counter of the newest one, from 1
-   * @param nonces of the last 4,096, oldest first
+   * @param counter the number of the latest start, beginning at 1
+   * @param nonces the random nonces of the last 4,096 starts, oldest first
    */
   public record Starts(long counter, List<Long> nonces) {
-    /** So many starts are known by their nonce. */
+    /** The number of boot IDs that are retained. */
     public static final int KEPT = 4096;
 
-    /** Refuses a number of nonces that so many starts cannot have left. */
+    /** Checks that the number of nonces matches the counter. */
     public Starts {
       nonces = List.copyOf(nonces);
       if (!Fields.isSane(counter) || nonces.size() != Math.min(counter, KEPT)) {
         throw new IllegalArgumentException(
-            nonces.size() + " nonces do not belong to start " + counter);
+            nonces.size() + " nonces do not match boot counter " + counter);
       }
     }
 
-    /** Of a directory that starts for the first time. */
+    /** Creates the history for a replica's first start. */
     public static Starts first(long nonce) {
       return new Starts(1, List.of(nonce));
     }
 
-    /** With one start more. */
+    /** Returns a copy with one more start. */
     public Starts next(long nonce) {
       List<Long> kept =
           new ArrayList<>(nonces.subList(Math.max(0, nonces.size() + 1 - KEPT), nonces.size()));
@@ -265,12 +281,15 @@ public record Identity(
       return new Starts(counter + 1, kept);
     }
 
-    /** The newest one. */
+    /** Returns the latest boot ID. */
     public StartPair current() {
       return new StartPair(counter, nonces.get(nonces.size() - 1));
     }
 
-    /** Whether this directory was started so: a copy of it that went on alone was not. */
+    /**
+     * Returns whether the history contains this boot ID. A restored copy lacks the boot IDs that
+     * its original used after the copy was made.
+     */
     public boolean holds(StartPair pair) {
       long ago = counter - pair.counter();
       return ago >= 0

@@ -18,29 +18,30 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's durable state, open. {@link #saveBallot}, {@link #append} and {@link #idle} are
- * called by the log stage, one at a time: the next only when the one before has completed. {@link
- * #read} may be called beside them from other threads. After a failed completion the storage is
- * poisoned: every later write fails (durability D-e).
+ * The open durable state of one replica: identity, term and vote, log and snapshots.
+ *
+ * <p>The log stage calls {@link #saveBallot}, {@link #append} and {@link #idle} one at a time, each
+ * after the previous one has completed. Other threads may call {@link #read} concurrently. After a
+ * write fails, every later write must fail too (durability D-e).
  */
 public interface RaftStorage extends AutoCloseable {
-  /** So many starts are remembered: a membership names a quarter as many. */
+  /** The maximum number of peer boot IDs stored, which is four times the maximum group size. */
   int MOST_REMEMBERED = 256;
 
-  /** The owner of this directory, with this start, and how far its founding is now. */
+  /** Returns the replica's identity, including its current boot ID and bootstrap state. */
   Identity identity();
 
   /**
-   * Goes on in the founding (identity 2 to 4): a record in place of an earlier one, or that it is
-   * complete. Durable on return; blocks, and may be called beside all other calls, as {@link
-   * #remember} and {@link #fence} may.
+   * Saves the next bootstrap state, which replaces the bootstrap record or marks it complete
+   * (identity 2 to 4). Blocks until it is durable. Like {@link #remember} and {@link #fence}, it
+   * may be called concurrently with any other method.
    *
-   * @throws StorageException if it is not durable now
-   * @throws IllegalStateException if it is complete already: it never takes another record
+   * @throws StorageException if the state could not be made durable
+   * @throws IllegalStateException if bootstrap is already complete
    */
   void saveFounding(Founding next) throws StorageException;
 
-  /** The newest start of each incarnation that was given to {@link #remember} (identity 11). */
+  /** Returns the latest boot ID of each peer passed to {@link #remember} (identity 11). */
   Map<Incarnation, StartPair> remembered();
 
   /**
@@ -57,147 +58,165 @@ public interface RaftStorage extends AutoCloseable {
   }
 
   /**
-   * Keeps the newest start of an incarnation. Where {@link #MOST_REMEMBERED} others are kept, the
-   * one whose start was given longest ago makes place, of those that are no members.
+   * Durably stores a peer's latest boot ID. If {@link #MOST_REMEMBERED} other peers are stored,
+   * evicts the least recently updated one that is not a member.
    *
-   * @param isMember whether the membership in force names an incarnation
-   * @return the incarnation that was forgotten; {@code null} if none was
-   * @throws StorageException if it is not durable now
+   * @param isMember tests whether an incarnation is in the current membership
+   * @return the evicted incarnation, or {@code null}
+   * @throws StorageException if the boot ID could not be made durable
    */
   @Nullable Incarnation remember(Incarnation of, StartPair pair, Predicate<Incarnation> isMember)
       throws StorageException;
 
   /**
-   * Writes down that this directory is a copy (identity 12): it takes no more writes, and is never
-   * opened again by this incarnation. In a host directory, this fences every replica that was
+   * Durably marks this replica as a restored copy (identity 12). It then rejects writes and cannot
+   * be reopened with this incarnation. In a host directory, this fences every replica that was
    * copied together with this one.
    *
-   * @param why for the operator, with the node that said so
-   * @throws StorageException if it is not durable now
+   * @param why the reason for the operator, including the peer that detected the copy
+   * @throws StorageException if the fence could not be made durable
    */
   void fence(String why) throws StorageException;
 
-  /** The ballot as recovered. */
+  /** Returns the term and vote as they were when the storage was opened. */
   Ballot ballot();
 
-  /** The log as recovered; all of it is durable (durability D-h). */
+  /**
+   * Returns a summary of the log as it was when opened. All its entries are durable (durability
+   * D-h).
+   */
   LogShape log();
 
-  /** What recovery found, for the operator. */
+  /** Returns the findings of crash recovery, for the operator. */
   RecoveryReport report();
 
   /**
-   * Makes term and vote durable, in both copies (durability F5).
+   * Makes the term and vote durable, in both stored copies (durability F5).
    *
-   * @throws IllegalStateException before the founding is complete (durability O2)
+   * @throws IllegalStateException if bootstrap is not complete (durability O2)
    */
   void saveBallot(Ballot ballot, Completion done);
 
   /**
-   * One group commit. Each batch follows the one before it, or overwrites from its first index on
-   * (durability F6); terms are never above the durable ballot's (durability O2).
+   * Writes the batches as one group commit. Each batch either extends the log or replaces the
+   * suffix from its first index (durability F6). No entry's term may exceed the durable term
+   * (durability O2).
    *
-   * @param commitIndex the commit index now: a hint for the block header
-   * @throws IllegalArgumentException if indexes leave a gap, or a term or a time falls
-   * @throws IllegalStateException before the founding is complete (durability O2)
+   * @param commitIndex the current commit index, stored as a recovery hint
+   * @throws IllegalArgumentException if the indexes leave a gap, or a term or time decreases
+   * @throws IllegalStateException if bootstrap is not complete (durability O2)
    */
   void append(List<EntryBatch> batches, long commitIndex, Completion done);
 
-  /** The group fell idle: time for the small sync block of durability D-c. */
+  /**
+   * Signals that the group is idle. The storage records that its last write was durable, so that
+   * recovery can distinguish later corruption from a torn write (durability D-c).
+   */
   void idle(Completion done);
 
-  /** Is told when the disk has no room to prepare for more entries, and when it has some again. */
+  /** Notified when the storage runs out of disk space and when space is available again. */
   @FunctionalInterface
   interface RoomListener {
-    /** {@code lack} is {@code null} if there is room; from any thread, must only hand over. */
+    /**
+     * Reports a shortage, or its end if {@code lack} is {@code null}. Called on any thread; must
+     * not block.
+     */
     void room(@Nullable IOException lack);
   }
 
   /**
-   * Is told when room for more entries cannot be prepared: no failed write (durability D-e), the
-   * node refuses proposals and hands leadership over until there is room again. Set before the
-   * first write.
+   * Sets the free space listener, before the first write. A failure to preallocate is not a failed
+   * write (durability D-e): the node refuses proposals until space is available, and transfers
+   * leadership.
    */
   void onRoom(RoomListener listener);
 
   /**
-   * Is told, from any thread, when the storage is poisoned by something else than a call of this
-   * group: one that shares its files with other groups (durability D-e). Must only hand over.
+   * Sets a listener for fatal errors that did not arise from this group's own calls, as can happen
+   * in a shared log (durability D-e). The listener is called on any thread and must not block.
    */
   default void onFailure(Consumer<IOException> listener) {}
 
   /**
-   * Tries again to prepare room: for the log stage to call now and then while there is none, also
-   * while an append has not completed, for one that found no room waits for this call.
+   * Retries allocating disk space. The log stage calls this periodically during a shortage, even
+   * while an append is pending, because an append that lacks space waits for this call.
    */
   void seekRoom();
 
   /**
-   * The log stage will close: an append that waits for room fails, and so does one that finds none
-   * from now on. Otherwise a full disk would keep its directory locked until there is room.
+   * Makes pending and future appends fail instead of waiting for disk space. Called before closing,
+   * because a full disk would otherwise keep the directory locked.
    */
   void waitNoLonger();
 
   /**
-   * Entries from {@code firstIndex} on, at most {@code maxBytes} of frames but at least one entry;
-   * empty if the log ends before. May miss entries whose append has not completed.
+   * Reads entries from {@code firstIndex}: at most {@code maxBytes} of encoded entries, but at
+   * least one. The result is empty if the log ends earlier, and may omit entries whose append has
+   * not completed.
    *
-   * @throws StorageException if they cannot be read intact
+   * @throws StorageException if the entries are unreadable or corrupt
    */
   EntryBatch read(long firstIndex, long maxBytes) throws StorageException;
 
-  /** The group's snapshots in this place; null if it keeps none, so that its log never ends. */
+  /**
+   * Returns the snapshot store, or null if snapshots are unsupported and the log is never
+   * compacted.
+   */
   default @Nullable SnapshotFiles snapshots() {
     return null;
   }
 
   /**
-   * Entries up to that index are no longer needed: removes what holds nothing else. Called by the
-   * log stage between two writes; blocks. A failure is told, and made good at the next call.
+   * Allows the storage to discard entries up to {@code upTo}, inclusive. The log stage calls this
+   * between writes, and it may block. A failure is logged and retried on the next call.
    */
   default void compact(long upTo) {}
 
-  /** What the log takes on the disk; any thread. */
+  /** Returns the log's size on disk in bytes. Callable from any thread. */
   default long logBytes() {
     return 0;
   }
 
   /**
-   * Whether {@link #saveBallot}, {@link #append}, {@link #beginBehind}, {@link #idle}, {@link
-   * #compact} and {@link #seekRoom} leave all that takes time to another thread. They are then
-   * called from the thread that has the work, still one at a time.
+   * Returns whether {@link #saveBallot}, {@link #append}, {@link #beginBehind}, {@link #idle},
+   * {@link #compact} and {@link #seekRoom} are non-blocking. If so, they are called directly on the
+   * thread that produces the work, still one at a time.
    *
-   * @return the same at each call; false unless it is overridden
+   * @return a constant value; false by default
    */
   default boolean onlyHandsOver() {
     return false;
   }
 
-  /** How many bytes more its disk takes; {@link Long#MAX_VALUE} if nobody knows. Any thread. */
+  /**
+   * Returns the free disk space in bytes, or {@link Long#MAX_VALUE} if unknown. Callable from any
+   * thread.
+   */
   default long usableBytes() {
     return Long.MAX_VALUE;
   }
 
-  /** What the entries from that index on take on the disk, roughly; any thread. */
+  /** Estimates the bytes on disk of the entries from {@code index} on. Callable from any thread. */
   default long bytesFrom(long index) {
     return 0;
   }
 
-  /** The index behind which the log begins now; log stage. */
+  /** Returns the index just before the first retained entry. Called by the log stage. */
   default long beginsBehind() {
     return 0;
   }
 
   /**
-   * The whole log goes, and begins anew behind that snapshot, which is published. Called by the log
-   * stage as {@link #append} is.
+   * Discards the entire log and restarts it after the given snapshot, which is already durable.
+   * Called by the log stage under the same rules as {@link #append}.
    */
   default void beginBehind(SnapshotMeta snapshot, Completion done) {
-    throw new IllegalStateException("this storage keeps no snapshots");
+    throw new IllegalStateException("this storage does not support snapshots");
   }
 
   /**
-   * Ends a healthy storage: writes the hints of durability F5, closes the files, releases the lock.
+   * Closes the files and releases the lock. A healthy storage first writes its recovery hints
+   * (durability F5).
    */
   @Override
   void close();

@@ -3,17 +3,17 @@ package io.bowline.raft.storage;
 import java.util.List;
 
 /**
- * The findings of a recovery, for logs and operators.
+ * The findings of crash recovery, for logs and operators.
  *
- * @param segments how many segment files were read
- * @param blocks how many valid blocks
- * @param entries how many entries the log holds now
- * @param bytes how many bytes were read
- * @param tornBytes bytes of a torn tail that were dropped (durability D-b); 0 if none
- * @param findings a sentence for each thing worth knowing
+ * @param segments the number of segment files read
+ * @param blocks the number of valid blocks
+ * @param entries the number of entries in the log
+ * @param bytes the number of bytes read
+ * @param tornBytes the size of a discarded incomplete write (durability D-b); 0 if none
+ * @param findings a description of each notable event
  */
 public record RecoveryReport(
     int segments, long blocks, long entries, long bytes, long tornBytes, List<String> findings) {
-  /** Of a storage that was just made. */
+  /** The report for a newly created storage. */
   public static final RecoveryReport FRESH = new RecoveryReport(0, 0, 0, 0, 0, List.of());
 }

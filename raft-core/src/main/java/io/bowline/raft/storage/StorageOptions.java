@@ -3,18 +3,18 @@ package io.bowline.raft.storage;
 import io.bowline.raft.model.Problems;
 
 /**
- * The sizes of a segmented log on its disk.
+ * Size settings of a segmented log.
  *
- * @param segmentBytes a segment that has reached this is sealed, 64 KiB to 1 GiB; one group commit
- *     that is longer makes a longer segment
- * @param blockAlignment each group commit begins at a multiple of it: 512 or 4096 bytes. 4096 keeps
- *     a torn write from harming the block before it on disks that write no less at once
+ * @param segmentBytes the size at which a segment is sealed, 64 KiB to 1 GiB; a single larger group
+ *     commit produces a larger segment
+ * @param blockAlignment the alignment of each group commit, 512 or 4096 bytes. On disks with
+ *     4096-byte sectors, 4096 keeps a torn write from corrupting the previous block
  */
 public record StorageOptions(long segmentBytes, int blockAlignment) {
   private static final long MIN_SEGMENT = 64 << 10;
   private static final long MAX_SEGMENT = 1 << 30;
 
-  /** Refuses what is out of range, all of it at once. */
+  /** Validates the options and reports all invalid values in one exception. */
   public StorageOptions {
     Problems problems = new Problems("StorageOptions");
     problems.within("segmentBytes", segmentBytes, MIN_SEGMENT, MAX_SEGMENT);
@@ -27,17 +27,17 @@ public record StorageOptions(long segmentBytes, int blockAlignment) {
     return bytes == 512 || bytes == 4096;
   }
 
-  /** Segments of 64 MiB, blocks aligned to 512 bytes. */
+  /** Returns options with 64 MiB segments and 512-byte alignment. */
   public static StorageOptions defaults() {
     return new StorageOptions(64 << 20, 512);
   }
 
-  /** With other segments. */
+  /** Returns a copy with the given segment size, 64 KiB to 1 GiB. */
   public StorageOptions withSegmentBytes(long bytes) {
     return new StorageOptions(bytes, blockAlignment);
   }
 
-  /** With another alignment. */
+  /** Returns a copy with the given alignment, 512 or 4096 bytes. */
   public StorageOptions withBlockAlignment(int bytes) {
     return new StorageOptions(segmentBytes, bytes);
   }

@@ -7,49 +7,50 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.util.random.RandomGenerator;
 
-/** A place where one group's state is kept, not open yet: {@code SegmentedStorage}'s directory. */
+/** Creates or opens the storage of one replica. {@code SegmentedStorage} does so in a directory. */
 public interface StorageProvider {
   /**
-   * Whether a bootstrap has ended here, so that {@link #resume} is the way to open it.
+   * Returns whether a storage has been created here, so that {@link #resume} can open it.
    *
-   * @throws StorageException if that cannot be told
+   * @throws StorageException if the check fails
    */
   boolean exists() throws StorageException;
 
   /**
-   * The owner of one that {@link #exists}, and how it came to its group; changes nothing.
+   * Reads the identity of a storage that {@link #exists}, without changing anything.
    *
-   * @throws StorageException if there is none, or it cannot be read
+   * @throws StorageException if the storage is missing or unreadable
    */
   Identity owner() throws StorageException;
 
   /**
-   * Makes a new, empty storage with a new incarnation and opens it: fresh, so that it takes no
-   * ballot and no entries before its founding is complete (identity 1, 6).
+   * Creates and opens an empty storage with a new incarnation. It accepts no term, vote or entries
+   * until bootstrap is complete (identity 1, 6).
    *
-   * @param list all initial members, as they were given to this node
-   * @throws StorageException if there is one already, or it cannot be made
+   * @param list all initial members, as configured on this node
+   * @throws StorageException if a storage already exists or cannot be created
    */
   RaftStorage bootstrap(
       ClusterId cluster, GroupId group, NodeId node, Membership list, RandomGenerator random)
       throws StorageException;
 
   /**
-   * The same of a storage that joins a group which exists: it waits until a member names it
+   * Creates and opens an empty storage for a replica that waits to be added to an existing group
    * (identity 16).
    *
-   * @param self this node alone, as others shall find it
-   * @throws StorageException if there is one already, or it cannot be made
+   * @param self a membership with only this node and its advertised address
+   * @throws StorageException if a storage already exists or cannot be created
    */
   RaftStorage join(
       ClusterId cluster, GroupId group, NodeId node, Membership self, RandomGenerator random)
       throws StorageException;
 
   /**
-   * Opens what is there: recovers, makes all of it durable, counts the start.
+   * Opens an existing storage: runs crash recovery, makes the result durable and assigns a new boot
+   * ID.
    *
-   * @throws StorageException if there is none, it belongs to another cluster, group or node, is
-   *     locked by a living process, is damaged, or is fenced (identity 6, 12)
+   * @throws StorageException if the storage is missing, locked, corrupt or fenced, or belongs to
+   *     another cluster, group or node (identity 6, 12)
    */
   RaftStorage resume(ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
       throws StorageException;

@@ -4,11 +4,11 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.LogShape;
 
 /**
- * One group of a host directory, as the next start will find it.
+ * One group in a host directory, as the next start would recover it.
  *
- * @param identity whose it is
- * @param ballot the newest term, and the vote in it
- * @param log its entries, without their content
- * @param bytes what they take in the shared log
+ * @param identity the replica's identity
+ * @param ballot the latest term and vote
+ * @param log a summary of the entries, without payloads
+ * @param bytes the size of the entries in the shared log
  */
 public record StoredGroup(Identity identity, Ballot ballot, LogShape log, long bytes) {}

@@ -1,8 +1,7 @@
 /**
- * One group's durable state as a running node sees it, by the rules of docs/design/durability.md:
- * what a storage promises, and no file. Its files stand in {@code directory}, {@code log} and
- * {@code snapshot}. One thread writes; {@code read} may run beside it. Begin with {@code
- * RaftStorage}.
+ * The storage interfaces and their durability guarantees (docs/design/durability.md). The
+ * subpackages implement them on files. One thread writes; reads may be concurrent. Start with
+ * {@code RaftStorage}.
  */
 @NullMarked
 package io.bowline.raft.storage;

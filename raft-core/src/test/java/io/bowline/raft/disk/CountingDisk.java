@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Counts the files that are open, and has no more descriptors than it is told. */
+/** A disk that counts open files and can simulate a file descriptor limit. */
 public final class CountingDisk extends ForwardingDisk {
   private final AtomicInteger open = new AtomicInteger();
   private volatile int most;
@@ -16,7 +16,7 @@ public final class CountingDisk extends ForwardingDisk {
     super(disk);
   }
 
-  /** So many files may be open. */
+  /** Sets the maximum number of open files. */
   public void limitTo(int files) {
     limit = files;
   }
@@ -25,7 +25,7 @@ public final class CountingDisk extends ForwardingDisk {
     return open.get();
   }
 
-  /** The most that were open at any time. */
+  /** Returns the highest number of files that were open at once. */
   public int most() {
     return most;
   }

@@ -20,23 +20,23 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk that docs/design/durability.md assumes, in memory: each file has what is on disk and
- * what the page cache shows; a write goes to the cache, a force carries the file's dirty sectors of
- * 512 bytes to the disk; names have a cache of their own. Every operation that changes something is
- * counted, and a power cut can be set to strike before the n-th.
+ * An in-memory disk with the failure model of docs/design/durability.md. Each file has durable
+ * content and page cache content. A write changes the cache, and an fsync copies the dirty 512-byte
+ * sectors to the disk. Directory entries are cached likewise. Mutating operations are counted, so a
+ * test can inject a power cut before any of them.
  */
 public final class CrashDisk implements Disk {
   private static final int MOST_UNSYNCED = 12;
   public static final int SECTOR = 512;
 
-  /** The power is cut: no code of the node runs any more. */
+  /** Thrown at a simulated power cut, to stop the code under test. */
   public static final class PowerCut extends Error {
     private static final long serialVersionUID = 1L;
 
     private PowerCut() {}
   }
 
-  /** What was not synced: a sector of a file, or a change of names. */
+  /** A file sector or directory change that has not been fsynced. */
   public record Unsynced(int inode, int sector, int change) {}
 
   private static final class Inode {
@@ -82,7 +82,7 @@ public final class CrashDisk implements Disk {
     }
   }
 
-  /** One change of names; a rename is one. A null inode is a name that goes. */
+  /** An atomic directory change, such as a rename. A null inode deletes the name. */
   private record Change(Path directory, Map<Path, @Nullable Inode> names) {}
 
   private final Set<Path> directories = new HashSet<>();
@@ -99,27 +99,30 @@ public final class CrashDisk implements Disk {
   private int writeUnit = 1;
   private long written;
 
-  /** Empty, with room for everything. */
+  /** Creates an empty disk with unlimited capacity. */
   public CrashDisk() {}
 
-  // ---- what a test does to it
+  // ---- Test controls
 
-  /** How many changing operations there were. */
+  /** Returns the number of mutating operations so far. */
   public synchronized int operations() {
     return operations;
   }
 
-  /** The power is cut before the operation of that number (from 0). */
+  /** Cuts the power before the given operation, counted from 0. */
   public synchronized void cutBefore(int operation) {
     cutAt = operation;
   }
 
-  /** That force from now on (1 is the next) fails: cache new, disk old, pages clean. */
+  /**
+   * Fails the given upcoming fsync (1 is the next). Its pages are marked clean but never reach the
+   * disk.
+   */
   public synchronized void failForce(int which) {
     failForceIn = which;
   }
 
-  /** All files together may grow no further than that. */
+  /** Limits the total size of all files. */
   public synchronized void limitTo(long bytes) {
     capacity = bytes;
   }
@@ -129,18 +132,18 @@ public final class CrashDisk implements Disk {
     return capacity - used();
   }
 
-  /** Its files prefer writes of whole units of so many bytes. */
+  /** Sets the write unit that files report. */
   public synchronized CrashDisk inUnitsOf(int bytes) {
     writeUnit = bytes;
     return this;
   }
 
-  /** Bytes that all files have. */
+  /** Returns the total size of all files. */
   public synchronized long used() {
     return cached.values().stream().mapToLong(inode -> inode.cache.length).sum();
   }
 
-  /** Bytes that were written, each as often as it was. */
+  /** Returns the total bytes written, including overwrites. */
   public synchronized long written() {
     return written;
   }
@@ -149,7 +152,7 @@ public final class CrashDisk implements Disk {
     return reads;
   }
 
-  /** Everything that a power cut now may take or leave. */
+  /** Returns the changes that a power cut could lose. */
   public synchronized List<Unsynced> unsynced() {
     List<Unsynced> all = new ArrayList<>();
     for (Inode inode : inodes()) {
@@ -176,7 +179,7 @@ public final class CrashDisk implements Disk {
     return byId.values();
   }
 
-  /** The disk after a power cut of which those unsynced ones survive. */
+  /** Returns the disk after a power cut in which only the given unsynced changes survive. */
   public synchronized CrashDisk afterPowerCut(Set<Unsynced> surviving) {
     CrashDisk copy = copy();
     for (Inode inode : copy.inodes()) {
@@ -194,7 +197,7 @@ public final class CrashDisk implements Disk {
     return copy.forgetCache();
   }
 
-  /** The disk after a power cut that everything unsynced survives, or nothing does. */
+  /** Returns the disk after a power cut in which all unsynced changes survive, or none. */
   public synchronized CrashDisk afterPowerCut(boolean survives) {
     return afterPowerCut(survives ? new HashSet<>(unsynced()) : Set.of());
   }
@@ -210,7 +213,7 @@ public final class CrashDisk implements Disk {
     return restarted();
   }
 
-  /** The process died: the page cache stays. */
+  /** Returns the disk after a process crash, which preserves the page cache. */
   public synchronized CrashDisk afterProcessCrash() {
     return copy().restarted();
   }
@@ -248,7 +251,7 @@ public final class CrashDisk implements Disk {
     return copies.computeIfAbsent(inode.id, id -> inode.copy());
   }
 
-  /** The bytes that the page cache shows. */
+  /** Returns the file's content in the page cache. */
   public synchronized byte[] content(Path file) {
     Inode inode = cached.get(file);
     if (inode == null) {
@@ -257,7 +260,7 @@ public final class CrashDisk implements Disk {
     return inode.cache;
   }
 
-  /** Spoils a file at rest, in cache and on disk. */
+  /** Replaces a file's content in both the cache and the disk, to simulate corruption. */
   public synchronized void spoil(Path file, byte[] content) {
     Inode inode = new Inode(++inodes);
     inode.cache = content.clone();
@@ -266,7 +269,7 @@ public final class CrashDisk implements Disk {
     durable.put(file, inode);
   }
 
-  /** Removes a file at rest. */
+  /** Deletes a file from both the cache and the disk. */
   public synchronized void lose(Path file) {
     cached.remove(file);
     durable.remove(file);
@@ -276,7 +279,10 @@ public final class CrashDisk implements Disk {
     return cached.keySet();
   }
 
-  /** What a power cut may leave, each subset of what is unsynced, and what a process crash does. */
+  /**
+   * Returns every possible state after a crash: a process crash, and a power cut with each subset
+   * of unsynced changes.
+   */
   public List<CrashDisk> survivors() {
     List<Unsynced> unsynced = unsynced();
     if (unsynced.size() > MOST_UNSYNCED) {
@@ -296,7 +302,10 @@ public final class CrashDisk implements Disk {
     return all;
   }
 
-  /** Some of them, where there are too many: nothing, all, and so many mixtures. */
+  /**
+   * Samples the states after a crash: a process crash, loss of all unsynced changes, and random
+   * subsets.
+   */
   public List<CrashDisk> someSurvivors(Random random, int mixtures) {
     List<Unsynced> unsynced = unsynced();
     List<CrashDisk> some = new ArrayList<>();
@@ -313,7 +322,7 @@ public final class CrashDisk implements Disk {
     return some;
   }
 
-  // ---- what the storage does with it
+  // ---- Disk implementation
 
   private synchronized void change() {
     if (operations >= cutAt) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The real disk: positions, names, locks. */
+/** Tests positional I/O, directory operations and locks on the real file system. */
 class FileDiskTest {
   private static final int PAGE = 4096;
 
@@ -118,7 +118,7 @@ class FileDiskTest {
       assertThat(through.writeUnit()).isEqualTo(1);
       assertThat(through.roomToGrow()).isNegative();
       assertThat(past.writeUnit()).isIn(1, 512, 1024, 2048, PAGE);
-      if (past.writeUnit() > 1) { // the file system of this machine can do it
+      if (past.writeUnit() > 1) { // this file system supports direct I/O
         assertThat(past.roomToGrow()).isPositive();
       } else {
         assertThat(past.roomToGrow()).isNegative();
@@ -175,7 +175,7 @@ class FileDiskTest {
           .hasMessageContaining("is held by node n7, group g7, pid " + holder.pid());
 
       holder.destroyForcibly().waitFor(20, TimeUnit.SECONDS);
-      disk.lock(file, "node n1").close(); // the lock went with its process
+      disk.lock(file, "node n1").close(); // released when its process died
     } finally {
       holder.destroyForcibly();
     }
@@ -197,6 +197,6 @@ class FileDiskTest {
                     Fixture.INITIAL,
                     new SplittableRandom(1)))
         .isInstanceOf(StorageException.class)
-        .hasMessageContaining("cannot be made or written: choose another directory");
+        .hasMessageContaining("cannot be created or written: choose another directory");
   }
 }

@@ -3,7 +3,7 @@ package io.bowline.raft.disk;
 import java.io.Closeable;
 import java.nio.file.Path;
 
-/** A process of its own that holds a lock until its standard input ends. */
+/** A child process that holds a lock until its standard input is closed. */
 final class LockHolder {
   private LockHolder() {}
 
@@ -11,7 +11,7 @@ final class LockHolder {
     try (Closeable lock = new FileDisk().lock(Path.of(arguments[0]), "node n7, group g7")) {
       System.out.println("held " + lock);
       while (System.in.read() >= 0) {
-        // the test lets go by closing the pipe
+        // Wait for the test to close the pipe.
       }
     }
   }

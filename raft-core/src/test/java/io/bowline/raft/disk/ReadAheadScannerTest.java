@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a scan of real files gives, however it is read. */
+/** Tests that a scan of real files returns the right bytes for any read pattern. */
 class ReadAheadScannerTest {
   private static final int PIECE = ReadAheadScanner.PIECE_BYTES;
   private static final int PAGE = 4096;
@@ -88,7 +88,8 @@ class ReadAheadScannerTest {
                 truncate(file, PAGE + 1);
                 assertThatThrownBy(() -> open.read(chunk.clear(), 4L * PIECE + PAGE))
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining(file + " ends before its " + size + " bytes do");
+                    .hasMessageContaining(
+                        file + " is shorter than the expected " + size + " bytes");
                 assertThat(open.read(chunk.clear(), 0)).isEqualTo(10);
                 assertThat(Arrays.equals(chunk.array(), 0, 10, contents.get(0), 0, 10)).isTrue();
               } else {

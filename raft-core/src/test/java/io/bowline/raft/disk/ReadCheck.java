@@ -6,14 +6,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** One read of a file whose content is known. */
+/** Checks a read against the known content of a file. */
 final class ReadCheck {
   private static final int BEFORE = 5;
   private static final int BEHIND = 7;
 
   private ReadCheck() {}
 
-  /** Reads so many bytes into the middle of a buffer; how many the file had. */
+  /** Reads into the middle of a buffer, checks the result and returns the number of bytes read. */
   static int requireRead(DiskFile file, byte[] content, int at, int length) throws IOException {
     int end = BEFORE + length;
     ByteBuffer read = ByteBuffer.allocate(end + BEHIND).position(BEFORE).limit(end);

@@ -12,31 +12,28 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/**
- * Looks into a directory that nobody has open, and changes nothing: for tools, and for an operator
- * who has to know how far a founding is. Safe from any thread.
- */
+/** Reads the identity of a stopped node's directory without changing anything. Thread-safe. */
 final class DirectoryInspector {
   private DirectoryInspector() {}
 
   /**
-   * The owner of a directory, and the state of its founding.
+   * Reads the directory's identity, including its bootstrap state.
    *
-   * @throws StorageException if there is none, it cannot be read, or a living process holds it
+   * @throws StorageException if the storage is missing, unreadable or in use
    */
   static Identity identityOf(Path directory) throws StorageException {
     Path file = directory.resolve(IdentityFile.NAME);
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-      throw new StorageException(directory + " holds no storage: there is no " + file);
+      throw new StorageException(directory + " holds no storage: " + file + " does not exist");
     }
     requireNotHeld(directory.resolve(SegmentedStorage.LOCK));
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
-      throw new StorageException(file + " is no file of its own: a link is not followed");
+      throw new StorageException(file + " is not a regular file (a link is not followed)");
     }
     try {
       long size = Files.size(file);
       if (size > IdentityFile.MAX_BYTES) {
-        throw new StorageException(file + " has " + size + " bytes: it is no identity");
+        throw new StorageException(file + " is too large for an identity file: " + size + " bytes");
       }
       return IdentityFile.decode(file, Files.readAllBytes(file));
     } catch (IOException e) {
@@ -44,11 +41,13 @@ final class DirectoryInspector {
     }
   }
 
-  /** A shared lock for a moment: it needs no write, and is refused beside a holder's. */
+  /**
+   * Probes with a shared lock, which needs no write permission and fails if a node holds the lock.
+   */
   static void requireNotHeld(Path lock) throws StorageException {
     try {
       if (FileDisk.isHeldHere(lock)) {
-        throw held(lock); // to open and close it would drop the lock of this process
+        throw held(lock); // opening and closing the file would release this process's lock
       }
       if (Files.isRegularFile(lock, LinkOption.NOFOLLOW_LINKS)) {
         requireUnlocked(lock);
@@ -56,7 +55,7 @@ final class DirectoryInspector {
     } catch (OverlappingFileLockException e) {
       throw held(lock);
     } catch (IOException e) {
-      throw StorageException.of(lock + " cannot be looked at", e);
+      throw StorageException.of("cannot check the lock " + lock, e);
     }
   }
 
@@ -71,6 +70,6 @@ final class DirectoryInspector {
 
   private static StorageException held(Path lock) {
     return new StorageException(
-        lock + " is held: stop the node first, what it says may change while it lives");
+        lock + " is held: stop the node first, because a running node changes its files");
   }
 }

@@ -16,9 +16,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of an open directory beside ballot and log: identity and peers, each a small file
- * that is replaced as a whole (durability F7). Safe from any thread; each change is durable when
- * its call returns.
+ * Owns the identity and peers files of an open directory. Each change replaces the file atomically
+ * (durability F7) and is durable on return. Thread-safe.
  */
 final class DirectoryMetadata {
   private final Disk disk;
@@ -45,12 +44,12 @@ final class DirectoryMetadata {
     return identity;
   }
 
-  /** Goes on in the founding (identity 2 to 4). */
+  /** Advances the bootstrap state (identity 2 to 4). */
   synchronized void saveFounding(Founding next) throws StorageException {
     replace(identity.movedTo(next));
   }
 
-  /** Never opened again by this incarnation, and nothing is written any more (identity 12). */
+  /** Stops further log writes and prevents reopening with this incarnation (identity 12). */
   synchronized void fence(String why) throws StorageException {
     replace(identity.fencedBecause(why));
     poison.by(new StorageException(directory + " is fenced: " + identity.fence()));
@@ -69,7 +68,7 @@ final class DirectoryMetadata {
       Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
     StartPair known = peers.get(of);
     if (known != null && known.counter() >= pair.counter()) {
-      return null; // what was asked for earlier may come later
+      return null; // requests may arrive out of order
     }
     Map<Incarnation, StartPair> next = new LinkedHashMap<>(peers);
     Incarnation forgotten = PeersFile.put(next, of, pair, isMember);
@@ -80,7 +79,7 @@ final class DirectoryMetadata {
 
   private void write(String temp, String name, byte[] bytes) throws StorageException {
     if (closed) {
-      throw new StorageException(directory + " is closed: " + name + " stays as it is");
+      throw new StorageException("cannot write " + name + ": " + directory + " is closed");
     }
     try {
       Path next = directory.resolve(temp);
@@ -91,12 +90,12 @@ final class DirectoryMetadata {
     }
   }
 
-  /** From now on nothing is written. */
+  /** Rejects all later writes. */
   synchronized void close() {
     closed = true;
   }
 
-  /** As {@link io.bowline.raft.storage.RaftStorage#usableBytes}. */
+  /** Implements {@link io.bowline.raft.storage.RaftStorage#usableBytes}. */
   long usableBytes() {
     try {
       return disk.usableBytes(directory);

@@ -3,35 +3,35 @@ package io.bowline.raft.storage.directory;
 import java.io.IOException;
 
 /**
- * {@link Renewal}, {@link Recovery} or {@link Restoration} does not do what was asked for, and has
- * changed nothing.
+ * Thrown when {@link Renewal}, {@link Recovery} or {@link Restoration} refuses a request. The
+ * directory is unchanged.
  */
 public final class DirectoryRefusedException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  /** Why; the message says the way out. */
+  /** The reason for a refusal. The exception message gives the remedy. */
   public enum Reason {
-    /** There is no identity. */
+    /** The directory has no identity file. */
     NO_DIRECTORY,
-    /** A backup is restored into an empty directory only. */
+    /** The target directory is not empty. */
     NOT_EMPTY,
-    /** A living process has it open. */
+    /** A running process has the directory open. */
     RUNNING,
-    /** It was never complete under a founding: there is no group to recover from it. */
+    /** The replica never completed bootstrap, so there is no group to recover. */
     NOT_FOUNDED,
-    /** Its log is not whole, and the range that is lost was not given up. */
+    /** The log is corrupt, and the operator has not accepted the loss of the affected range. */
     DAMAGED,
-    /** A range was given up, and nothing is lost. */
+    /** The operator specified a range to give up, but the log is intact. */
     NOT_DAMAGED,
-    /** It is the only voter of its group: nobody could add it again. */
+    /** The replica is its group's only voter, so no leader could add it back after a renewal. */
     ONLY_VOTER,
-    /** A recovery of it was begun and has not ended. */
+    /** An earlier recovery of this directory is unfinished. */
     RECOVERY_BEGUN,
-    /** The state machine's own store holds more than the log can keep. */
+    /** The state machine's own store has applied entries beyond the recoverable log. */
     STATE_AHEAD,
-    /** Another survivor has a later last entry. */
+    /** Another surviving replica has a more up-to-date log. */
     BETTER_SURVIVOR,
-    /** A directory that was shown as another survivor is not of this founding. */
+    /** A directory given as another survivor has a different bootstrap ID, or none. */
     NO_SURVIVOR
   }
 
@@ -42,7 +42,7 @@ public final class DirectoryRefusedException extends IOException {
     this.reason = reason;
   }
 
-  /** Why it was refused. */
+  /** Returns the reason for the refusal. */
   public Reason reason() {
     return reason;
   }

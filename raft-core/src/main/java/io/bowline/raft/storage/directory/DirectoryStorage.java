@@ -24,7 +24,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory that is open: identity, peers, ballot and log, and the lock that keeps others out.
+ * The {@link RaftStorage} of an open single-group directory. Owns its lock, metadata, term and
+ * vote, log and snapshots.
  */
 final class DirectoryStorage implements RaftStorage {
   private final Closeable lock;
@@ -118,9 +119,9 @@ final class DirectoryStorage implements RaftStorage {
     long term = batches.isEmpty() ? 0 : batches.get(batches.size() - 1).last().term();
     if (term > ballotFile.ballot().term()) {
       throw new IllegalArgumentException(
-          "an entry of term "
+          "cannot append an entry of term "
               + term
-              + " before the ballot of that term is durable: the ballot's is "
+              + " before that term is durable: the stored term is "
               + ballotFile.ballot().term());
     }
     log.append(batches, commitIndex, done);
@@ -195,7 +196,7 @@ final class DirectoryStorage implements RaftStorage {
   }
 
   @Override
-  @SuppressWarnings("try") // what is opened there is only to be closed
+  @SuppressWarnings("try") // the resources are only closed
   public void close() {
     if (closed) {
       return;
@@ -205,12 +206,12 @@ final class DirectoryStorage implements RaftStorage {
     snapshots.close();
     try (lock;
         ballotFile;
-        Closeable logFiles = log::close) { // closed whatever becomes of the hints
+        Closeable logFiles = log::close) { // close even if saving the hints fails
       if (!poison.isSet()) {
-        ballotFile.saveNow(ballotFile.ballot(), hints()); // durability F5: hints at a clean close
+        ballotFile.saveNow(ballotFile.ballot(), hints()); // durability F5
       }
     } catch (IOException e) {
-      // Nothing that was acknowledged depends on this: the next start recovers as after a crash.
+      // No acknowledged data depends on a clean close; the next start runs crash recovery.
       poison.by(e);
     }
   }

@@ -16,14 +16,14 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files beside a log that say what it must hold: the newest ballot slot and the snapshots. A
- * start and an inspection read the log against them in the same way.
+ * The latest term and vote slot and the snapshots, which together determine what the log must
+ * contain. Startup and offline inspection both verify the log against them.
  */
 record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
   /**
-   * Reads the log, which changes nothing.
+   * Reads and verifies the log without changing it.
    *
-   * @throws StorageException if not all of it can be believed
+   * @throws StorageException if the log is corrupt or incomplete
    */
   void read(LogDirectory log, Identity owner, Path directory) throws IOException {
     LogRecoveryHints hints = slot.hints();
@@ -38,19 +38,22 @@ record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
         snapshots.namedIndex());
   }
 
-  /** durability P1. */
+  /**
+   * Rejects a log that is marked as under repair, which only a newer release can do (durability
+   * P1).
+   */
   static void requireNoRepair(LogRecoveryHints hints, Path directory) throws StorageException {
     if (hints.wholeUpTo() != 0 || !hints.votePosition().equals(EntryId.ZERO)) {
       throw new StorageException(
           new NewerFormatException(
               directory
-                  + ": the ballot says that the log is whole up to "
+                  + ": the ballot file marks the log as intact only up to index "
                   + hints.wholeUpTo()
-                  + " only: its repair"));
+                  + "; its repair"));
     }
   }
 
-  /** The membership that is in force at an index at or behind the snapshot's. */
+  /** Returns the membership in effect at {@code index}, which must not precede the snapshot. */
   static Membership membershipAt(
       long index, Membership founding, @Nullable SnapshotMeta snapshot, LogShape log) {
     Membership found = snapshot == null ? founding : snapshot.membership().membership();
@@ -63,7 +66,7 @@ record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
     return found;
   }
 
-  /** Whether no other directory than this one has a vote by that membership. */
+  /** Returns whether the membership has no voter other than this replica. */
   static boolean isOnlyVoter(Identity owner, Membership membership) {
     return membership.members().stream()
         .filter(member -> member.role() != Member.Role.LEARNER)

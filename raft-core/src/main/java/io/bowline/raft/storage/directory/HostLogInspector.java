@@ -11,18 +11,18 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Looks at a host directory that nobody has open, and changes nothing: for tools. Safe from any
- * thread; blocks in the disk.
+ * Read-only access to the shared log of a stopped host, for tools. Thread-safe; calls block on disk
+ * I/O.
  */
 public final class HostLogInspector {
   private final Disk disk = new FileDisk();
   private final Path directory;
 
   /**
-   * Reads no more than what kind of directory it is.
+   * Checks that the path is a host directory, without reading its log.
    *
-   * @param directory that was given to {@code RaftHost.directory}
-   * @throws StorageException if it is none, it cannot be read, or a living process holds it
+   * @param directory the path given to {@code RaftHost.directory}
+   * @throws StorageException if it is not a host directory, is unreadable or is in use
    */
   public HostLogInspector(Path directory) throws StorageException {
     this.directory = directory;
@@ -31,7 +31,9 @@ public final class HostLogInspector {
     try {
       if (!SharedLogInspection.isHostDirectory(disk, directory)) {
         throw new StorageException(
-            directory + " is no host directory: a group's own one is read by tools log verify");
+            directory
+                + " is not a host directory. For a single-group directory, use bowline "
+                + "log verify");
       }
     } catch (IOException e) {
       throw StorageException.of(directory + ": its identity cannot be read", e);
@@ -39,10 +41,11 @@ public final class HostLogInspector {
   }
 
   /**
-   * Reads the whole log as the next start of its host does, with every checksum.
+   * Reads the entire log and verifies every checksum, as a start would.
    *
-   * @return its groups, in the order of their ids
-   * @throws StorageException with what is damaged and the ways out, if that start would refuse
+   * @return the groups, sorted by ID
+   * @throws StorageException if a start would fail; the message describes the corruption and the
+   *     remedy
    */
   public List<StoredGroup> read() throws StorageException {
     try {

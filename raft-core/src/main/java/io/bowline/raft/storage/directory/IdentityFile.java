@@ -28,10 +28,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code DIR/identity} (durability F0): the owner of the directory. Replaced as a whole by temp
- * file, force, rename and force of the directory (durability F7). A bootstrap writes it under
- * another name first and gives it its own last, so that a directory has an identity when all else
- * is there.
+ * Encodes {@code DIR/identity}, which names the directory's owner (durability F0). The file is
+ * replaced atomically: write a temporary file, fsync, rename, fsync the directory (durability F7).
+ * Bootstrap renames it into place last, so its presence implies that all other files exist.
  */
 final class IdentityFile {
   static final String NAME = "identity";
@@ -89,35 +88,36 @@ final class IdentityFile {
   }
 
   /**
-   * Reads it; one that cannot be read refuses to start (durability F0): a voter must know its own
-   * name.
+   * Reads the file. A failure prevents startup, because a voter must know its identity (durability
+   * F0).
    */
   static Identity read(Disk disk, Path file) throws IOException {
     return decode(file, WholeFile.read(disk, file, MAX_BYTES));
   }
 
-  /** What stands in these bytes of that file; no other exception leaves it. */
+  /** Decodes the file's content, reporting any malformed input as a {@link StorageException}. */
   static Identity decode(Path file, byte[] bytes) throws StorageException {
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     if (LegacyDirectory.isIdentity(in)) {
       throw new StorageException(
           file
               + " has format version 1, which must be converted. Stop all members, then run"
-              + " `tools migrate NEW OLD...` once with the directories of a majority."
+              + " `bowline migrate NEW OLD...` once with the directories of a majority."
               + " See docs/operations/upgrade.md");
     }
     if (bytes.length < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
-      throw unreadable(file, "it does not begin with the magic number of an identity", null);
+      throw unreadable(
+          file, "the file does not begin with the magic number of an identity file", null);
     }
     NewerFormatDetector.refuse(file, in, in.getInt(12), VERSION);
     if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
-      throw unreadable(file, "its format version " + in.getInt(8) + " is not known here", null);
+      throw unreadable(file, "unsupported format version " + in.getInt(8), null);
     }
     int size = in.getInt(12);
     if (size < FIXED_BYTES + 4
         || size > bytes.length
         || in.getInt(size - 4) != Fields.checksum(in, 0, size - 4, new CRC32C())) {
-      throw unreadable(file, "it does not agree with its checksum", null);
+      throw unreadable(file, "checksum mismatch", null);
     }
     try {
       return decode(in, size);
@@ -135,7 +135,7 @@ final class IdentityFile {
         || nonces < 0
         || recoveries < 0
         || Arrays.stream(lengths).anyMatch(length -> length < 0)) {
-      throw new IllegalArgumentException("a length in it is negative");
+      throw new IllegalArgumentException("a length field is negative");
     }
     long parts =
         FIXED_BYTES
@@ -144,7 +144,7 @@ final class IdentityFile {
             + (long) RECOVERY_BYTES * recoveries
             + Arrays.stream(lengths).asLongStream().sum();
     if (parts + 4 != size) {
-      throw new IllegalArgumentException("its lengths do not agree with its size");
+      throw new IllegalArgumentException("the length fields do not agree with the file size");
     }
     in.position(FIXED_BYTES);
     List<Incarnation> before = new ArrayList<>();
@@ -177,7 +177,7 @@ final class IdentityFile {
   private static Past past(ByteBuffer in, int count) {
     int flags = in.getInt(PAST);
     if ((flags & ~JOINED) != 0) {
-      throw new IllegalArgumentException("its flags " + flags + " are not known here");
+      throw new IllegalArgumentException("unknown flags " + flags);
     }
     List<Recovered> recoveries = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -199,9 +199,7 @@ final class IdentityFile {
       case 1 -> Founding.State.WRITTEN;
       case 2 -> Founding.State.COMPLETE;
       case 3 -> Founding.State.JOINING;
-      default ->
-          throw new IllegalArgumentException(
-              "its founding is in a state " + code + ", which is none");
+      default -> throw new IllegalArgumentException("unknown bootstrap state " + code);
     };
   }
 
@@ -219,7 +217,7 @@ final class IdentityFile {
         file
             + ": "
             + why
-            + "; without its identity a node must not vote, so it does not start. "
+            + ". The node cannot start without a valid identity. "
             + StorageException.WAYS_OUT;
     return cause == null ? new StorageException(text) : new StorageException(text, cause);
   }

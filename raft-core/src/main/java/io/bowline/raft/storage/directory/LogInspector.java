@@ -16,8 +16,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Looks at ballot and log of a directory that nobody has open, and changes nothing: for tools. One
- * thread at a time; blocks in the disk.
+ * Read-only access to the term, vote and log of a stopped node, for tools. Not thread-safe; calls
+ * block on disk I/O.
  */
 public final class LogInspector {
   private final Disk disk = new FileDisk();
@@ -26,10 +26,10 @@ public final class LogInspector {
   private final TermVoteFile.Found slots;
 
   /**
-   * Reads identity and ballot.
+   * Reads the identity, term and vote.
    *
-   * @param directory that a node was given for a group
-   * @throws StorageException if there is none, it cannot be read, or a living process holds it
+   * @param directory the data directory of one group
+   * @throws StorageException if the storage is missing, unreadable or in use
    */
   public LogInspector(Path directory) throws StorageException {
     this.directory = directory;
@@ -37,29 +37,30 @@ public final class LogInspector {
     try {
       this.slots = TermVoteFile.find(disk, directory, identity);
     } catch (IOException e) {
-      throw StorageException.of(directory + ": the ballot cannot be read", e);
+      throw StorageException.of(directory + ": cannot read the term and vote", e);
     }
   }
 
-  /** Whose directory it is. */
+  /** Returns the identity of the replica that owns the directory. */
   public Identity identity() {
     return identity;
   }
 
-  /** The newest term, and the vote in it. */
+  /** Returns the latest term and vote. */
   public Ballot ballot() {
     return slots.newest().ballot();
   }
 
-  /** The commit index when the ballot was written last: it may be higher by now. */
+  /** Returns the commit index last saved with the term and vote. The actual one may be higher. */
   public long commitIndex() {
     return slots.newest().hints().commit();
   }
 
   /**
-   * Reads the whole log as the next start of its node does, with every checksum.
+   * Reads the entire log and verifies every checksum, as a start would.
    *
-   * @throws StorageException with what is damaged and the ways out, if that start would refuse
+   * @throws StorageException if a start would fail; the message describes the corruption and the
+   *     remedy
    */
   public Log read() throws StorageException {
 
@@ -79,7 +80,7 @@ public final class LogInspector {
     }
   }
 
-  /** The entries of a log that is whole. */
+  /** A read-only view of a verified log. */
   public static final class Log implements Closeable {
     private final RecoveryReport report;
     private final ReadOnlyLog view;
@@ -89,27 +90,27 @@ public final class LogInspector {
       this.view = view;
     }
 
-    /** What the next start will say of it. */
+    /** Returns the recovery report that the next start would produce. */
     public RecoveryReport report() {
       return report;
     }
 
-    /** The first index that is here, or would be: a snapshot stands for those before it. */
+    /** Returns the index at which the log starts. A snapshot covers all earlier entries. */
     public long firstIndex() {
       return view.firstIndex();
     }
 
-    /** The last index; one less than the first if there is no entry. */
+    /** Returns the last index, or {@code firstIndex() - 1} if the log is empty. */
     public long lastIndex() {
       return view.lastIndex();
     }
 
     /**
-     * Entries from that index on.
+     * Reads entries starting at {@code firstIndex}.
      *
-     * @param maxBytes about as many of them, and one entry at least
-     * @return none behind the last
-     * @throws StorageException if the files changed meanwhile
+     * @param maxBytes approximate size limit; at least one entry is returned
+     * @return the entries; empty past the end of the log
+     * @throws StorageException if the files have changed since they were verified
      */
     public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
       return view.read(firstIndex, maxBytes);

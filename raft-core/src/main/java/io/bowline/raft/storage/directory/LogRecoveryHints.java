@@ -3,21 +3,21 @@ package io.bowline.raft.storage.directory;
 import io.bowline.raft.model.EntryId;
 
 /**
- * The hints about the log in a ballot slot, beside term and vote (durability F5): evidence, and no
- * promise.
+ * Facts about the log that are saved with the term and vote to help recovery detect lost data
+ * (durability F5). They may be out of date.
  *
- * @param durableBlock the highest block number known durable when the slot was written: counts in W
- * @param commit the commit index then, never above what was durable (durability O5)
- * @param votePosition of a damaged node (durability P1); {@link EntryId#ZERO} of a whole one
- * @param wholeUpTo of a damaged node (durability P1); 0 of a whole one
- * @param atBlock the block number at which these two were so
+ * @param durableBlock the highest block number known to be durable when the hints were written
+ * @param commit the commit index at that time, capped at the last durable entry (durability O5)
+ * @param votePosition reserved for a log under repair (durability P1); otherwise {@link
+ *     EntryId#ZERO}
+ * @param wholeUpTo the last intact index of a log under repair (durability P1); otherwise 0
+ * @param atBlock the block number at which the two repair fields were recorded
  */
 record LogRecoveryHints(
     long durableBlock, long commit, EntryId votePosition, long wholeUpTo, long atBlock) {
-  /** Of an empty log. */
+  /** Hints for an empty log. */
   static final LogRecoveryHints NONE = ofWhole(0, 0);
 
-  /** Of a log that misses nothing. */
   static LogRecoveryHints ofWhole(long durableBlock, long commit) {
     return new LogRecoveryHints(durableBlock, commit, EntryId.ZERO, 0, 0);
   }

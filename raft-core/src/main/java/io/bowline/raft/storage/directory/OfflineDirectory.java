@@ -17,9 +17,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory that an operator works on: locked, and read even if it is fenced or has lost its
- * ballot. Identity, ballot and peers name the incarnation and cannot be replaced at once, so the
- * new identity is fenced until all else is durable: no crash leaves a mixture that starts.
+ * A stopped directory, locked for an operator's command. It opens even if it is fenced or has lost
+ * its term and vote.
+ *
+ * <p>The identity, ballot and peers files all contain the incarnation and cannot be replaced
+ * together atomically. The new identity therefore stays fenced until everything else is durable, so
+ * a node never starts on a mix of old and new files.
  */
 final class OfflineDirectory implements Closeable {
   final Disk disk;
@@ -38,8 +41,7 @@ final class OfflineDirectory implements Closeable {
   static OfflineDirectory open(Disk disk, Path path, String holder) throws IOException {
     if (!disk.exists(path.resolve(IdentityFile.NAME))) {
       throw new DirectoryRefusedException(
-          Reason.NO_DIRECTORY,
-          path + " holds no storage: name the directory that a node was given");
+          Reason.NO_DIRECTORY, path + " holds no storage: specify a node's data directory");
     }
     Closeable lock = null;
     boolean opened = false;
@@ -64,7 +66,10 @@ final class OfflineDirectory implements Closeable {
     }
   }
 
-  /** The newest slot; {@code null} if the ballot cannot be trusted (durability D-d). */
+  /**
+   * Returns the latest term and vote slot, or {@code null} if it cannot be trusted (durability
+   * D-d).
+   */
   @Nullable TermVoteSlot ballot() throws IOException {
     try {
       return TermVoteFile.find(disk, path, identity).newest();
@@ -85,31 +90,34 @@ final class OfflineDirectory implements Closeable {
         disk, path.resolve(SegmentedStorage.LOG), StorageOptions.defaults(), Runnable::run);
   }
 
-  /** From here on it starts no more until {@link #end}; it has that ballot, and has met nobody. */
+  /**
+   * Installs the new identity, fenced until {@link #end}, with this term and vote and no known
+   * peers.
+   */
   void begin(Identity next, String command, Ballot ballot, long commit) throws IOException {
     replace(
-        disk,
-        path,
-        next.fencedBecause("`tools " + command + "` was begun and has not ended: run it again"));
+        disk, path, next.fencedBecause("`bowline " + command + "` did not finish: run it again"));
     TermVoteFile.create(disk, path, next, ballot, LogRecoveryHints.ofWhole(0, commit));
     WholeFile.write(
         disk, path.resolve(PeersFile.NAME), PeersFile.encode(next.incarnation(), Map.of()));
     disk.syncDirectory(path);
   }
 
-  /** All else is durable. */
+  /** Removes the fence. All other changes must already be durable. */
   void end(Identity next) throws IOException {
     replace(disk, path, next.unfenced());
   }
 
-  /** That identity takes the place of the one that is there, if any, durably. */
+  /** Atomically and durably replaces or creates the identity file. */
   static void replace(Disk disk, Path path, Identity next) throws IOException {
     Path temp = path.resolve(IdentityFile.NEXT);
     WholeFile.write(disk, temp, IdentityFile.encode(next));
     WholeFile.publish(disk, temp, path.resolve(IdentityFile.NAME));
   }
 
-  /** Whether a recovery has made this incarnation, and no node was started on it since. */
+  /**
+   * Returns whether a forced recovery created this incarnation and no node has started on it yet.
+   */
   boolean isJustRecovered() {
     return identity.founding().isComplete()
         && identity.startCounter() == 1

@@ -19,9 +19,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code DIR/peers} (durability F0, identity 11): the newest start of each incarnation that was
- * met, oldest first. Replaced as a whole (durability F7). Without it an old copy of a peer would be
- * welcome again.
+ * Encodes {@code DIR/peers}: the latest boot ID of each known peer, least recently updated first
+ * (durability F0, identity 11). Without it, a stale copy of a peer could not be detected. The file
+ * is replaced atomically (durability F7).
  */
 final class PeersFile {
   static final String NAME = "peers";
@@ -40,14 +40,16 @@ final class PeersFile {
 
   private PeersFile() {}
 
-  /** Puts it last; returns the oldest that is no member, if that had to make place. */
+  /**
+   * Adds or moves a peer to the end. If the map is full, evicts and returns the oldest non-member.
+   */
   static @Nullable Incarnation put(
       Map<Incarnation, StartPair> peers,
       Incarnation of,
       StartPair pair,
       Predicate<Incarnation> isMember) {
     if (!Fields.isSane(pair.counter())) {
-      throw new IllegalArgumentException(of + " cannot have started as " + pair);
+      throw new IllegalArgumentException("invalid boot ID " + pair + " for incarnation " + of);
     }
     Incarnation forgotten = null;
     if (peers.remove(of) == null && peers.size() >= MOST) {
@@ -73,7 +75,7 @@ final class PeersFile {
     return bytes;
   }
 
-  /** Reads that of a directory. */
+  /** Reads the file and checks that it belongs to the given replica. */
   static Map<Incarnation, StartPair> read(Disk disk, Path file, Identity identity)
       throws IOException {
     if (!disk.exists(file)) {
@@ -87,11 +89,11 @@ final class PeersFile {
       throws StorageException {
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     if (bytes.length < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
-      throw unreadable(file, "it does not begin with the magic number of its kind");
+      throw unreadable(file, "wrong magic number");
     }
     NewerFormatDetector.refuse(file, in, bytes.length, VERSION);
     if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
-      throw unreadable(file, "its format version " + in.getInt(8) + " is not known here");
+      throw unreadable(file, "unsupported format version " + in.getInt(8));
     }
     int count = in.getInt(12);
     long size = FIXED_BYTES + (long) ENTRY_BYTES * count + 4;
@@ -99,10 +101,10 @@ final class PeersFile {
         || count > MOST
         || size != bytes.length
         || in.getInt((int) size - 4) != Fields.checksum(in, 0, (int) size - 4, new CRC32C())) {
-      throw unreadable(file, "it does not agree with its checksum");
+      throw unreadable(file, "checksum mismatch");
     }
     if (!owner.equals(new Incarnation(in.getLong(16), in.getLong(24)))) {
-      throw unreadable(file, "it is of another directory");
+      throw unreadable(file, "the file belongs to another directory");
     }
     Map<Incarnation, StartPair> peers = new LinkedHashMap<>();
     in.position(FIXED_BYTES);
@@ -110,7 +112,7 @@ final class PeersFile {
       Incarnation of = new Incarnation(in.getLong(), in.getLong());
       StartPair pair = new StartPair(in.getLong(), in.getLong());
       if (!Fields.isSane(pair.counter()) || peers.put(of, pair) != null) {
-        throw unreadable(file, "it names " + of + " with " + pair + ", twice or wrongly");
+        throw unreadable(file, "duplicate or invalid boot ID " + pair + " for incarnation " + of);
       }
     }
     return peers;
@@ -121,8 +123,8 @@ final class PeersFile {
         file
             + ": "
             + why
-            + "; without it an old copy of another member would count again, so the node does not"
-            + " start. "
+            + ". The node cannot start, because it needs this file to detect stale copies of"
+            + " other members. "
             + StorageException.COPIES);
   }
 }

@@ -16,11 +16,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a stopped directory that a group can go on from, every byte of it read.
+ * The fully verified data in a stopped directory from which a group can continue.
  *
- * @param ballot {@code null} if it cannot be trusted (durability D-d)
- * @param snapshot the newest one that is whole; {@code null} if none is
- * @param spoilt the newer ones, which are not; newest first
+ * @param ballot the term and vote, or {@code null} if they cannot be trusted (durability D-d)
+ * @param snapshot the newest intact snapshot, or {@code null}
+ * @param spoilt corrupt snapshots that are newer than {@code snapshot}, newest first
  */
 record RecoverableState(
     @Nullable TermVoteSlot ballot,
@@ -28,7 +28,7 @@ record RecoverableState(
     List<EntryId> spoilt,
     RecoverableLog log) {
 
-  /** Changes nothing. */
+  /** Reads the directory without changing it. */
   static RecoverableState of(OfflineDirectory directory) throws IOException {
     SnapshotFiles snapshots = directory.snapshots();
     List<EntryId> spoilt = new ArrayList<>();
@@ -56,25 +56,25 @@ record RecoverableState(
       if (StorageException.isRetryable(e)
           || StorageException.isForbidden(e)
           || NewerFormatException.caused(e)) {
-        throw e; // says nothing of what the file holds
+        throw e; // does not mean that the file is corrupt
       }
       return false;
     }
   }
 
-  /** The last entry that the snapshot stands for. */
+  /** Returns the last entry that the snapshot covers. */
   EntryId base() {
     return snapshot == null ? EntryId.ZERO : snapshot.last();
   }
 
-  /** The last entry up to which nothing is missing. */
+  /** Returns the last entry that can be recovered without a gap. */
   EntryId last() {
     EntryId base = base();
     boolean goesOn = log.wholeUpTo() > base.index() && termAt(base.index()) == base.term();
     return goesOn ? new EntryId(log.wholeUpTo(), termAt(log.wholeUpTo())) : base; // durability D-i
   }
 
-  /** 0 where the log has no entry. */
+  /** Returns 0 if the log has no such entry. */
   private long termAt(long index) {
     LogShape shape = log.shape();
     for (TermRun run : shape.runs()) {
@@ -85,12 +85,12 @@ record RecoverableState(
     return index == shape.before().index() ? shape.before().term() : 0;
   }
 
-  /** What is lost behind {@link #last}, in words; {@code null} if nothing is. */
+  /** Describes the data lost after {@link #last}; returns {@code null} if none was lost. */
   @Nullable String damage() {
     if (log.damage() != null || spoiltIndex() <= last().index()) {
       return log.damage();
     }
-    return "the snapshot at " + spoilt.get(0) + " is not whole, and the log ends before it";
+    return "the snapshot at " + spoilt.get(0) + " is corrupt, and the log ends before it";
   }
 
   private long spoiltIndex() {
@@ -106,18 +106,18 @@ record RecoverableState(
     return ballot == null ? 0 : ballot.hints().commit();
   }
 
-  /** Up to there what is kept is known to be committed; more of it may be. */
+  /** Returns the highest recoverable index that is known to be committed. */
   long commit() {
     long known = Math.max(Math.max(commitHint(), log.commit()), spoiltIndex());
     return Math.max(base().index(), Math.min(known, last().index()));
   }
 
-  /** No entry here, and no snapshot, is of a later one. */
+  /** Returns the highest term of any entry or snapshot in the directory. */
   long highestTerm() {
     return Math.max(log.highestTerm(), spoilt.isEmpty() ? 0 : spoilt.get(0).term());
   }
 
-  /** The one that is in force at that index. */
+  /** Returns the membership in effect at {@code index}. */
   Membership membershipAt(long index, Membership founding) {
     return ExpectedLogBounds.membershipAt(index, founding, snapshot, log.shape());
   }

@@ -29,12 +29,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a group that has lost its majority for good go on from one stopped directory (identity 19):
- * a new incarnation, a new founding of this member alone, and behind the entries that are kept a
- * membership of it alone. What only the others had is lost, acknowledged or not.
+ * Forced recovery of a group that has permanently lost its majority, from one stopped directory
+ * (identity 19). The replica gets a new incarnation and bootstrap ID, and a single-member
+ * membership is appended to the retained entries. Entries that only other replicas had are lost,
+ * even if they were acknowledged.
  *
- * <p>The first write that changes the directory holds the whole decision, in a fenced identity. So
- * a recovery that was broken off is ended as it was begun, whatever the next call wishes.
+ * <p>The first change to the directory records the entire plan in a fenced identity. The next call
+ * finishes an interrupted recovery as originally planned, ignoring its own options.
  */
 public final class Recovery {
   private static final String AUDIT_NEXT = "recovered.tmp";
@@ -42,19 +43,19 @@ public final class Recovery {
   private Recovery() {}
 
   /**
-   * A directory that was recovered.
+   * The result of a recovery.
    *
-   * @param identity what it is now: complete under the new founding
-   * @param entry its membership of this member alone
-   * @param audit the file that says what was done
+   * @param identity the new identity, with the new bootstrap ID
+   * @param entry the appended single-member membership entry
+   * @param audit the file that records what was done
    */
   public record Result(Identity identity, EntryId entry, Path audit) {}
 
   /**
-   * Says what {@link #recover} would do, and changes nothing.
+   * Describes what {@link #recover} would do, without changing anything.
    *
-   * @throws DirectoryRefusedException as that would
-   * @throws StorageException if files cannot be read, or are not all the directory's own
+   * @throws DirectoryRefusedException if the recovery would be refused
+   * @throws StorageException if a file is unreadable or belongs to another directory
    */
   public static String plan(Disk disk, Path directory, RecoveryWish wish)
       throws DirectoryRefusedException, StorageException {
@@ -70,14 +71,14 @@ public final class Recovery {
   }
 
   /**
-   * Recovers it; blocks, and reads all of its log and its newest snapshot. After a crash or an
-   * error the directory opens as before, or this is to be called again. A call for a directory on
-   * which no node was started since its recovery only ends that one.
+   * Recovers the directory. Blocks while it reads the entire log and the newest snapshot. After a
+   * crash or error, the directory either opens as before or requires another call. If no node has
+   * started since the previous recovery, this call only finishes that recovery.
    *
-   * @param random draws the incarnation: nobody must be able to draw the same
-   * @param first is told what will be done, before anything is written
-   * @throws DirectoryRefusedException with the reason; nothing was changed
-   * @throws StorageException if files cannot be read or written, or are not all the directory's own
+   * @param random generates the incarnation, which must be unique
+   * @param first receives the plan before anything is written
+   * @throws DirectoryRefusedException if the recovery is refused; nothing was changed
+   * @throws StorageException if I/O fails or a file belongs to another directory
    */
   public static Result recover(
       Disk disk, Path directory, RecoveryWish wish, RandomGenerator random, Consumer<String> first)
@@ -104,12 +105,13 @@ public final class Recovery {
   }
 
   private static String begunBefore(Identity identity) {
-    return "A recovery into founding "
+    return "A recovery to bootstrap ID "
         + identity.founding().id()
-        + " was begun here, and no node was started since. It is ended as it was decided then:"
+        + " was already started, and no node has run here since. It finishes as "
+        + "originally planned:"
         + " entries up to "
         + (entry(identity).index() - 1)
-        + " are kept. The options of this call change nothing.\n";
+        + " are kept. The options given now are ignored.\n";
   }
 
   private static EntryId entry(Identity identity) {
@@ -117,7 +119,7 @@ public final class Recovery {
     return all.get(all.size() - 1).entry();
   }
 
-  /** Each step may have been done before, wholly or in part. */
+  /** Every step is idempotent, because an interrupted run may have done part of it. */
   private static Result carryOut(
       OfflineDirectory directory, RecoverableState remains, Identity next, RandomGenerator random)
       throws IOException {
@@ -125,7 +127,7 @@ public final class Recovery {
     Ballot ballot = new Ballot(entry.term(), new Peer(next.node(), next.incarnation()));
     directory.begin(next, "recover", ballot, Math.min(remains.commit(), entry.index() - 1));
     Path snapshots = directory.path.resolve(SnapshotFiles.DIRECTORY);
-    for (EntryId spoilt : remains.spoilt()) { // it may stand for entries that are given up
+    for (EntryId spoilt : remains.spoilt()) { // may cover entries that are being discarded
       directory.disk.delete(snapshots.resolve(SnapshotNames.name(spoilt)));
     }
     directory.snapshots().settle();
@@ -142,7 +144,7 @@ public final class Recovery {
     return new Result(next.unfenced(), entry, audit);
   }
 
-  @SuppressWarnings("try") // what is opened there is only to be closed
+  @SuppressWarnings("try") // the resource only closes the log
   private static void append(
       OfflineDirectory directory, RecoverableState remains, Identity next, RandomGenerator random)
       throws IOException {
@@ -153,13 +155,13 @@ public final class Recovery {
           directory.path
               + " has lost entries up to "
               + kept
-              + " since its recovery was begun: recover a copy that was made before");
+              + " since its recovery started. Recover from an earlier copy of the directory");
     }
     LogDirectory files = directory.log();
     files.read(next, 0, 0, entry.term(), remains.base(), remains.base().index());
     SegmentedLog log = files.reopen(next, random, new Poison());
     try (Closeable open = log::close) {
-      log.waitNoLonger(); // nobody would seek room for it
+      log.waitNoLonger(); // fail on a full disk instead of waiting
       SnapshotMeta snapshot = remains.snapshot();
       long time = snapshot == null ? 0 : snapshot.replicatedTime();
       if (!log.holds(remains.base())) { // durability D-i
@@ -173,7 +175,7 @@ public final class Recovery {
               .add(EntryType.MEMBERSHIP, alone)
               .build();
       await(done -> log.append(List.of(own), 0, done));
-      await(log::idle); // durability D-c: spoilt, it must not pass for a torn tail
+      await(log::idle); // so that corruption is not mistaken for a torn tail (durability D-c)
     }
   }
 

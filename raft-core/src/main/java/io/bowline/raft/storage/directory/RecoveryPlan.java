@@ -22,9 +22,12 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Decides what a recovery keeps, or refuses it (identity 19); changes nothing. */
+/**
+ * Decides which entries a forced recovery keeps, or refuses the recovery (identity 19). Writes
+ * nothing.
+ */
 final class RecoveryPlan {
-  /** As a voter compares logs (§5.4.1). */
+  /** Orders logs by how up-to-date they are (Raft paper, section 5.4.1). */
   private static final Comparator<EntryId> LATER =
       Comparator.comparingLong(EntryId::term).thenComparingLong(EntryId::index);
 
@@ -45,9 +48,9 @@ final class RecoveryPlan {
     if (found == null || !old.founding().mayHaveLog()) {
       throw refused(
           Reason.NOT_FOUNDED,
-          "was never complete under a founding (it is "
+          "never completed bootstrap (it is "
               + old.founding().state()
-              + "), and holds nothing to go on from: recover a member, or see"
+              + ") and has no data to recover. Recover another member, or see"
               + " docs/operations/founding.md");
     }
     this.record = found;
@@ -58,11 +61,11 @@ final class RecoveryPlan {
     if (wish.applied() > remains.last().index()) {
       throw refused(
           Reason.STATE_AHEAD,
-          "has a log that is whole up to "
+          "has a log that is intact up to "
               + remains.last()
-              + ", and a state machine that holds "
+              + ", but its state machine has applied index "
               + wish.applied()
-              + ": empty the machine's store, which is then built anew, and leave --applied out");
+              + ". Clear the state machine's store so that it is rebuilt, and omit --applied");
     }
   }
 
@@ -76,19 +79,24 @@ final class RecoveryPlan {
       if (!theirs.mayHaveLog() || theirs.excludes(old.founding())) {
         throw refused(
             Reason.NO_SURVIVOR,
-            "is of founding "
+            "has bootstrap ID "
                 + old.founding().id()
-                + ", and "
+                + ", but "
                 + path
-                + (theirs.mayHaveLog() ? " of founding " + theirs.id() : " of none")
-                + ": if that one was recovered already, join it; else leave it out");
+                + (theirs.mayHaveLog() ? " has bootstrap ID " + theirs.id() : " has none")
+                + ". If that directory was already recovered, join its group; otherwise "
+                + "omit it");
       }
       EntryId last = RecoverableState.of(other).last();
       String told = other.identity.node() + " in " + path + " ends at " + last;
       if (LATER.compare(last, remains.last()) > 0) {
         throw refused(
             Reason.BETTER_SURVIVOR,
-            "ends at " + remains.last() + ", and " + told + ": recover that one, and join it");
+            "ends at "
+                + remains.last()
+                + ", but "
+                + told
+                + ": recover that one instead, then join its group");
       }
       survivors.add(told);
     }
@@ -97,21 +105,24 @@ final class RecoveryPlan {
   private void requireGivenUp() throws DirectoryRefusedException {
     String damage = remains.damage();
     if (damage == null && wish.givenUp() != null) {
-      throw refused(Reason.NOT_DAMAGED, "is whole: leave --give-up " + wish.givenUp() + " out");
+      throw refused(Reason.NOT_DAMAGED, "is intact: omit --give-up " + wish.givenUp());
     }
     if (damage != null && !lost().equals(wish.givenUp())) {
       throw refused(
           Reason.DAMAGED,
           "is damaged ("
               + damage
-              + "). Nothing behind a gap can be applied, so it goes on from "
+              + "). Entries after a gap cannot be applied, so the log is usable only up to "
               + remains.last()
-              + " only: recover another survivor, or lose the rest by --give-up "
+              + ". Recover another survivor, or discard the rest with --give-up "
               + lost());
     }
   }
 
-  /** Where the end of the log is gone, nobody knows how long it was: one index at least. */
+  /**
+   * Returns the lost indexes. The length of a missing tail is unknown, so at least one index counts
+   * as lost.
+   */
   private Range lost() {
     long first = remains.last().index() + 1;
     return new Range(first, Math.max(first, remains.lastSeen()));
@@ -132,7 +143,9 @@ final class RecoveryPlan {
     return remains.membershipAt(remains.last().index(), record);
   }
 
-  /** As it was described last; one that was removed, or is not added yet, as it was made. */
+  /**
+   * Returns this node as a voter, from the latest membership or, if absent there, the initial list.
+   */
   private Member self() {
     Member found =
         Stream.of(
@@ -147,8 +160,8 @@ final class RecoveryPlan {
   }
 
   /**
-   * Of the recovered directory. Its record has the settings of the old one: they are those at index
-   * 0, from where every replica applies the old entries.
+   * Builds the new identity. Its bootstrap record keeps the old record's settings, because replicas
+   * replay the old entries starting from the settings at index 0.
    */
   Identity identity(RandomGenerator random) {
     Incarnation drawn = Incarnation.draw(random);
@@ -157,11 +170,11 @@ final class RecoveryPlan {
     return old.reborn(drawn, Founding.complete(alone), past, random.nextLong());
   }
 
-  /** For the operator, a line for each fact. */
+  /** Formats the plan for the operator, one fact per line. */
   String text() {
     StringBuilder text = new StringBuilder();
     line(text, "recovers", old.node() + " of group " + old.group() + ", cluster " + old.cluster());
-    line(text, "was", "directory " + old.incarnation() + " of founding " + old.founding().id());
+    line(text, "was", "incarnation " + old.incarnation() + ", bootstrap ID " + old.founding().id());
     line(text, "members", newest().members().stream().map(m -> m.id() + " " + m.role()).toList());
     line(text, "last", remains.last() + ", known committed up to " + remains.commit());
     if (old.fenced()) {
@@ -170,8 +183,8 @@ final class RecoveryPlan {
     if (remains.ballot() == null) {
       line(text, "ballot", "lost");
     }
-    line(text, "survivors", survivors.isEmpty() ? "none shown" : String.join("; ", survivors));
-    line(text, "keeps", "all up to " + kept());
+    line(text, "survivors", survivors.isEmpty() ? "none given" : String.join("; ", survivors));
+    line(text, "keeps", "entries up to " + kept());
     if (kept() < remains.last().index()) {
       Range tail = new Range(kept() + 1, remains.last().index());
       line(text, "drops", tail + ", which may have been acknowledged");
@@ -180,16 +193,20 @@ final class RecoveryPlan {
       line(text, "gives up", lost() + " (" + remains.damage() + ")");
     }
     if (!remains.spoilt().isEmpty()) {
-      line(text, "removes", "the snapshots at " + remains.spoilt() + ", which are not whole");
+      line(text, "removes", "the corrupt snapshots at " + remains.spoilt());
     }
-    line(text, "appends", entry() + ": " + old.node() + " at " + self().address() + " alone");
+    line(
+        text,
+        "appends",
+        entry() + ": " + old.node() + " at " + self().address() + " as the only member");
     return text.toString();
   }
 
-  /** The same, with what has become of it. */
+  /** Formats the audit record: the plan, the new identity and the operator's note. */
   String audit(Identity next) {
     StringBuilder text = new StringBuilder(text());
-    line(text, "is", "directory " + next.incarnation() + " of founding " + next.founding().id());
+    line(
+        text, "is", "incarnation " + next.incarnation() + ", bootstrap ID " + next.founding().id());
     line(text, "note", wish.note());
     return text.toString();
   }

@@ -5,14 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The decisions of the operator of a {@link Recovery}.
+ * The operator's options for a forced {@link Recovery}.
  *
- * @param dropsTail whether entries above the last known commit go; they may have been acknowledged
- * @param givenUp of a damaged directory the range that its refusal has named; else {@code null}
- * @param applied of a state machine with a store of its own the last index that it holds; else 0
- * @param address where the node will listen; {@code null} if where its membership says
- * @param others the stopped directories of other survivors, or copies of them: they are only read
- * @param note for the audit record: who does it, when and why
+ * @param dropsTail whether to discard entries after the last known commit index; they may have been
+ *     acknowledged
+ * @param givenUp for a corrupt directory, the lost range that the refusal reported; otherwise
+ *     {@code null}
+ * @param applied the last applied index of a state machine with its own store; otherwise 0
+ * @param address the node's new {@code host:port}, or {@code null} to keep its address
+ * @param others stopped directories of other survivors, or copies of them; they are only read
+ * @param note text for the audit record, such as who ran the recovery, when and why
  */
 public record RecoveryWish(
     boolean dropsTail,
@@ -22,28 +24,38 @@ public record RecoveryWish(
     List<Path> others,
     String note) {
 
-  /** Copies the list; refuses a negative index and an address that is none. */
+  /**
+   * Copies the list.
+   *
+   * @throws IllegalArgumentException if the index is negative or the address is malformed
+   */
   public RecoveryWish {
     others = List.copyOf(others);
     if (applied < 0) {
-      throw new IllegalArgumentException("applied=" + applied + " is no index: give 0 or more");
+      throw new IllegalArgumentException("applied=" + applied + " is invalid: give 0 or more");
     }
     if (address != null && !address.matches("\\S{1,255}:\\d{1,5}")) {
-      throw new IllegalArgumentException("address='" + address + "' is none: give host:port");
+      throw new IllegalArgumentException("address='" + address + "' is invalid: give host:port");
     }
   }
 
-  /** All that is there is kept, and nothing else is known. */
+  /**
+   * Returns options that keep every entry and the current address, and compare no other survivors.
+   */
   public static RecoveryWish keepingAll(String note) {
     return new RecoveryWish(false, null, 0, null, List.of(), note);
   }
 
   /** The indexes from {@code first} to {@code last}, both included. */
   public record Range(long first, long last) {
-    /** Reads what {@link #toString} wrote; throws IllegalArgumentException on anything else. */
+    /**
+     * Parses {@code FIRST-LAST}.
+     *
+     * @throws IllegalArgumentException if the text has another form
+     */
     public static Range parse(String text) {
       if (!text.matches("\\d{1,18}-\\d{1,18}")) {
-        throw new IllegalArgumentException("'" + text + "' is no range: give FIRST-LAST");
+        throw new IllegalArgumentException("'" + text + "' is not a valid range: give FIRST-LAST");
       }
       int dash = text.indexOf('-');
       return new Range(

@@ -14,31 +14,31 @@ import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
 /**
- * Gives a stopped directory a new incarnation and keeps its log (identity 16): for one that was
- * removed, is fenced, stays out or has lost its ballot. The new incarnation has promised nothing
- * and counts for nothing until a leader adds it; with a log it enters the founding of that log
- * only.
+ * Gives a stopped directory a new incarnation while keeping its log (identity 16). Use it for a
+ * replica that was removed, fenced or excluded, or that lost its term and vote. The new incarnation
+ * has no vote and counts toward no quorum until a leader adds it. If it has a log, it can join only
+ * the group with that log's bootstrap ID.
  */
 public final class Renewal {
   private Renewal() {}
 
   /**
-   * A directory that was renewed.
+   * The result of a renewal.
    *
-   * @param was its incarnation before
-   * @param identity what it is now: joining
-   * @param last the last entry that it brings; {@link EntryId#ZERO} if none
+   * @param was the previous incarnation
+   * @param identity the new identity, in the joining state
+   * @param last the last retained entry, or {@link EntryId#ZERO} if there is none
    */
   public record Renewed(Incarnation was, Identity identity, EntryId last) {}
 
   /**
-   * Renews it; blocks, and reads all of its log. After a crash or an error the directory is as it
-   * was, is renewed, or does not start until this is called again.
+   * Renews the directory. Blocks while it reads the entire log. After a crash or error, the
+   * directory is unchanged, renewed, or fenced until this is called again.
    *
-   * @param random draws the incarnation: nobody must be able to draw the same
-   * @throws DirectoryRefusedException if there is none, it runs, its log is not whole, it is the
-   *     only voter of its group, or its recovery has not ended
-   * @throws StorageException if its files cannot be read or written, or are not all its own
+   * @param random generates the incarnation, which must be unique
+   * @throws DirectoryRefusedException if the storage is missing, in use or corrupt, is its group's
+   *     only voter, or has an unfinished recovery
+   * @throws StorageException if I/O fails or a file belongs to another directory
    */
   public static Renewed renew(Disk disk, Path directory, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
@@ -77,25 +77,25 @@ public final class Renewal {
     Membership record = founding.record();
     if (remains.damage() != null) {
       throw new DirectoryRefusedException(
-          Reason.DAMAGED,
-          directory.path + " has no whole log to keep (" + remains.damage() + ")" + empty);
+          Reason.DAMAGED, directory.path + " has a corrupt log (" + remains.damage() + ")" + empty);
     }
     if (record == null || !founding.mayHaveLog()) {
       if (remains.highestTerm() > 0) {
         throw new DirectoryRefusedException(
-            Reason.NOT_FOUNDED,
-            directory.path + " has entries, and does not know of which founding" + empty);
+            Reason.NOT_FOUNDED, directory.path + " has log entries but no bootstrap ID" + empty);
       }
       return Founding.JOINING;
     }
-    // As a copy it may have led alone, and written other entries under its original's terms.
+    // A copy of a sole voter may have elected itself and written entries that differ from the
+    // original's in the same terms.
     if (ExpectedLogBounds.isOnlyVoter(
         directory.identity, remains.membershipAt(remains.last().index(), record))) {
       throw new DirectoryRefusedException(
           Reason.ONLY_VOTER,
           directory.path
-              + " is the only voter that its log knows, so nobody could add it again: `tools"
-              + " recover` lets it go on alone. If the group lives on elsewhere"
+              + " is the only voter in its log, so no leader could add it back. Use"
+              + " `bowline recover` to continue with this node alone. If the group still "
+              + "runs elsewhere"
               + empty);
     }
     return Founding.rejoining(record);

@@ -33,29 +33,31 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Makes of a backup the directory of a new group, whose only member it is: a new incarnation and a
- * new founding, so that members and clients of the old group are refused (identity 7, 20). The
- * state and its index, term and replicated time go on; the sessions do not.
+ * Restores a backup into the directory of a new single-member group. The group gets a new bootstrap
+ * ID and incarnation, so it rejects members and clients of the old group (identity 7, 20). The
+ * state, index, term and replicated time are preserved; client sessions are not.
  *
- * <p>The identity is written first, fenced, and loses its fence last: nothing in between starts.
+ * <p>The identity is written first and stays fenced until the end, so a node never starts on a
+ * partial restore.
  */
 public final class Restoration {
   private Restoration() {}
 
   /**
-   * The group that is to be.
+   * Options that describe the new group.
    *
-   * @param address where the node will listen, {@code host:port}
-   * @param settings the levels in them are not looked at: those of the backup go on
+   * @param address the {@code host:port} at which the node will listen
+   * @param settings the group settings; the feature and application levels come from the backup
+   *     instead
    */
   public record Wish(
       ClusterId cluster, GroupId group, NodeId node, String address, GroupSettings settings) {
-    /** Throws a ConfigException that names all that is wrong. */
+    /** Validates the options and reports all invalid values in one ConfigException. */
     public Wish {
       Problems problems = new Problems("the restore");
       problems.unless(
           address.matches("[^\\s/]{1,255}:\\d{1,5}"),
-          "address='%s' is none: give host:port",
+          "address='%s' is invalid: give host:port",
           address);
       settings.check(problems);
       problems.throwIfAny();
@@ -63,20 +65,20 @@ public final class Restoration {
   }
 
   /**
-   * A directory that was restored.
+   * The result of a restore.
    *
-   * @param last the last entry whose effect it holds
-   * @param from the founding of which the backup was made
+   * @param last the last entry that the restored state includes
+   * @param from the bootstrap ID of the group that made the backup
    */
   public record Result(Identity identity, EntryId last, FoundingId from) {}
 
   /**
-   * Restores; blocks, and reads the backup to its end. After an error the directory holds no
-   * storage; after a crash it does not start, and this is called again.
+   * Restores a backup, blocking until it has been read completely. After an error the directory
+   * holds no storage. After a crash no node can start on it; call this again.
    *
-   * @param random draws the incarnation: nobody must be able to draw the same
+   * @param random generates the incarnation, which must be unique
    * @throws DirectoryRefusedException if the directory is not empty; nothing was changed
-   * @throws StorageException if the backup is not whole or of a newer version, or the disk fails
+   * @throws StorageException if the backup is corrupt or has a newer format, or I/O fails
    */
   public static Result restore(
       InputStream backup, Disk disk, Path directory, Wish wish, RandomGenerator random)
@@ -125,10 +127,10 @@ public final class Restoration {
   }
 
   /**
-   * Behind the snapshot at once: were that lost, a log that began at 0 would pass for a new
-   * group's.
+   * Starts the log after the snapshot right away. If the snapshot were lost, a log that started at
+   * index 0 would be mistaken for that of a new, empty group.
    */
-  @SuppressWarnings("try") // what is opened there is only to be closed
+  @SuppressWarnings("try") // the resource only closes the log
   private static void beginLog(
       Disk disk, Path directory, Identity identity, SnapshotMeta meta, RandomGenerator random)
       throws IOException {
@@ -137,12 +139,14 @@ public final class Restoration {
         new LogDirectory(disk, directory, StorageOptions.defaults(), Runnable::run)
             .begin(identity, random, new Poison());
     try (Closeable open = log::close) {
-      log.waitNoLonger(); // nobody would seek room for it
+      log.waitNoLonger(); // fail on a full disk instead of waiting
       log.beginBehind(meta.last(), meta.replicatedTime());
     }
   }
 
-  /** The state was made under the levels of its backup, and needs them. */
+  /**
+   * Keeps the backup's feature and application levels, because the restored state depends on them.
+   */
   private static Membership record(Member self, GroupSettings wished, GroupSettings old) {
     return new Membership(
         List.of(self.able(Membership.FEATURE_LEVEL, old.applicationLevel())),

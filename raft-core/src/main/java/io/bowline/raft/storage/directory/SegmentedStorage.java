@@ -37,8 +37,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's directory: lock, identity, ballot, segmented log (durability F0). Opening it runs
- * recovery and makes all that it believes durable before anything is sent (durability D-h).
+ * Stores one group in its own directory: lock, identity, term and vote, segmented log and snapshots
+ * (durability F0). Opening runs crash recovery and makes all recovered data durable before the node
+ * sends anything (durability D-h).
  */
 public final class SegmentedStorage implements StorageProvider {
   static final String LOCK = "LOCK";
@@ -51,9 +52,9 @@ public final class SegmentedStorage implements StorageProvider {
   private final int applicationLevel;
 
   /**
-   * A directory that is not open yet.
+   * Creates a provider without accessing the directory.
    *
-   * @param background runs the tasks that prepare room ahead of the log writer
+   * @param background runs the tasks that preallocate log files
    */
   public SegmentedStorage(Disk disk, Path directory, StorageOptions options, Executor background) {
     this.disk = new ErrorClassifyingDisk(disk);
@@ -85,10 +86,9 @@ public final class SegmentedStorage implements StorageProvider {
   }
 
   /**
-   * The owner of a directory that nobody has open, and the state of its founding; changes nothing.
-   * For tools, and for an operator who has to know how far a founding is.
+   * Reads the identity and bootstrap state of a stopped node's directory, without changing it.
    *
-   * @throws StorageException if there is none, it cannot be read, or a living process holds it
+   * @throws StorageException if the storage is missing, unreadable or in use
    */
   public static Identity identityOf(Path directory) throws StorageException {
     return DirectoryInspector.identityOf(directory);
@@ -104,7 +104,7 @@ public final class SegmentedStorage implements StorageProvider {
     try {
       return disk.exists(directory.resolve(IdentityFile.NAME));
     } catch (IOException e) {
-      throw failed("cannot look for a storage", e);
+      throw failed("cannot be checked for existing storage", e);
     }
   }
 
@@ -133,7 +133,8 @@ public final class SegmentedStorage implements StorageProvider {
     try {
       disk.createDirectories(directory.resolve(LOG));
     } catch (IOException e) {
-      throw failed("cannot be made or written: choose another directory or its owner", e);
+      throw failed(
+          "cannot be created or written: choose another directory or fix its permissions", e);
     }
     Incarnation incarnation = Incarnation.draw(random);
     Identity identity =
@@ -146,7 +147,7 @@ public final class SegmentedStorage implements StorageProvider {
       throws StorageException {
     if (!exists()) {
       throw new StorageException(
-          directory + " holds no storage: bootstrap makes one in an empty directory");
+          directory + " holds no storage: use bootstrap or join to create it");
     }
     Identity owner = owner();
     owner.requireOwner(directory.toString(), cluster, group, node);
@@ -158,7 +159,7 @@ public final class SegmentedStorage implements StorageProvider {
     try {
       return IdentityFile.read(disk, directory.resolve(IdentityFile.NAME));
     } catch (IOException e) {
-      throw failed("cannot read the identity", e);
+      throw failed("has an unreadable identity file", e);
     }
   }
 
@@ -189,7 +190,7 @@ public final class SegmentedStorage implements StorageProvider {
     try {
       open.close();
     } catch (IOException e) {
-      // the reason why it is closed is on its way to the caller, and the process holds no more
+      // Ignored: the caller receives the original failure.
     }
   }
 
@@ -198,8 +199,8 @@ public final class SegmentedStorage implements StorageProvider {
   }
 
   /**
-   * The identity gets its name last: a crash before that leaves a directory that a bootstrap may
-   * begin anew, and no other.
+   * Renames the identity file into place last, so that a crash leaves either a complete directory
+   * or one that can be bootstrapped again.
    */
   private RaftStorage bootstrap(Closeable lock, Identity identity, RandomGenerator random)
       throws IOException {
@@ -218,7 +219,7 @@ public final class SegmentedStorage implements StorageProvider {
     Poison poison = new Poison();
     SegmentedLog log = logFiles().begin(identity, random, poison);
     try {
-      // the names of ballot and peers, before the identity vouches for them
+      // The ballot and peers files must be durable before the identity appears.
       disk.syncDirectory(directory);
       WholeFile.publish(disk, unfinished, directory.resolve(IdentityFile.NAME));
       TermVoteFile ballot =
@@ -233,8 +234,8 @@ public final class SegmentedStorage implements StorageProvider {
   }
 
   /**
-   * What a bootstrap left that was broken off. The file that says so goes last: on a full disk
-   * there is no other one for a while, and a directory without it must be empty.
+   * Deletes the files of an interrupted bootstrap, before its marker file is replaced. On a full
+   * disk the marker may not be recreated, and a directory without it must be empty.
    */
   private void removeHalfMade() throws IOException {
     Path log = directory.resolve(LOG);
@@ -271,8 +272,9 @@ public final class SegmentedStorage implements StorageProvider {
     if (!unfinished && !empty) {
       throw new StorageException(
           directory
-              + " has a log or a ballot, but no identity: a bootstrap would forget what this node"
-              + " promised. "
+              + " has data but no identity file. Bootstrapping would discard this node's "
+              + "votes"
+              + " and acknowledged entries. "
               + StorageException.WAYS_OUT);
     }
   }
@@ -300,7 +302,10 @@ public final class SegmentedStorage implements StorageProvider {
     return reopen(lock, next, peers, slots, log, snapshots, random);
   }
 
-  /** Without that file only the one voter of the membership in force starts: nobody else counts. */
+  /**
+   * Reads the peers file. Only a sole voter may start without it, because no peer affects its
+   * quorum.
+   */
   private Map<Incarnation, StartPair> peers(Identity owner, SnapshotFiles snapshots)
       throws IOException {
     try {
@@ -357,24 +362,25 @@ public final class SegmentedStorage implements StorageProvider {
         disk, directory.resolve(SnapshotFiles.DIRECTORY), 2 * options.segmentBytes());
   }
 
-  /** identity 6: nothing is voted or written before the founding is complete. */
+  /** Rejects votes or entries that exist although bootstrap is not complete (identity 6). */
   private void requireFounded(Identity found, long term, boolean hasEntries)
       throws StorageException {
     if (!found.founding().mayHaveLog() && (term > 0 || hasEntries)) {
       throw new StorageException(
           directory
-              + " is fenced: it holds a ballot of term "
+              + " is fenced: it holds term "
               + term
               + (hasEntries ? " and entries" : "")
-              + ", but its founding is "
+              + ", but its bootstrap state is "
               + found.founding().state()
-              + ": its identity is older than the files beside it. "
+              + ", so the identity file is older than the other files. "
               + StorageException.COPIES);
     }
   }
 
   /**
-   * From here on the directory changes: identity, ballot, log, each idempotent (durability D-h).
+   * Performs the writes of a start: identity, term and vote, then log. Each is idempotent
+   * (durability D-h).
    */
   private RaftStorage reopen(
       Closeable lock,
@@ -385,7 +391,7 @@ public final class SegmentedStorage implements StorageProvider {
       SnapshotFiles snapshots,
       RandomGenerator random)
       throws IOException {
-    TermVoteFile ballot = TermVoteFile.open(disk, directory, slots); // from here on it is claimed
+    TermVoteFile ballot = TermVoteFile.open(disk, directory, slots); // also locks the files
     boolean opened = false;
     try {
       Path next = directory.resolve(IdentityFile.NEXT);
@@ -394,7 +400,7 @@ public final class SegmentedStorage implements StorageProvider {
       LogRecoveryHints before = slots.newest().hints();
       ballot.saveNow(
           slots.newest().ballot(), LogRecoveryHints.ofWhole(files.lastBlock(), before.commit()));
-      snapshots.settle(); // before anything goes that they stand for
+      snapshots.settle(); // before deleting any segment that a snapshot covers
       Poison poison = new Poison();
       SegmentedLog log = files.reopen(identity, random, poison);
       DirectoryMetadata records = new DirectoryMetadata(disk, directory, poison, identity, peers);

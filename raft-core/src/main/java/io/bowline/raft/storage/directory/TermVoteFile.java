@@ -15,9 +15,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Term and vote in two alternating slots, each in two files (durability F5). A promise waits for
- * the slot and then for its copy; the newest valid slot is never overwritten; a slot is lost only
- * if both of its copies are.
+ * Stores the term and vote in two alternating slots, mirrored in two files (durability F5). A save
+ * completes after the slot and then its copy have been fsynced. The newest valid slot is never
+ * overwritten, and a slot is lost only if both copies are. Owned by the log stage.
  */
 final class TermVoteFile implements AutoCloseable {
   static final String NAME = "ballot";
@@ -33,14 +33,16 @@ final class TermVoteFile implements AutoCloseable {
     this.newest = newest;
   }
 
-  /** Both slots as they were read, the files closed again; nothing was changed yet. */
+  /** The contents of both slots, as read from disk. */
   record Found(TermVoteSlot even, TermVoteSlot odd) {
     TermVoteSlot newest() {
       return even.sequence() > odd.sequence() ? even : odd;
     }
   }
 
-  /** Makes both files with both slots written, so that none is ever legally empty. */
+  /**
+   * Creates both files with both slots filled, so that an empty slot always indicates corruption.
+   */
   static void create(
       Disk disk, Path directory, Identity owner, Ballot ballot, LogRecoveryHints hints)
       throws IOException {
@@ -58,11 +60,10 @@ final class TermVoteFile implements AutoCloseable {
   }
 
   /**
-   * Reads what is there.
+   * Reads both slots.
    *
-   * @throws StorageException if a slot is lost in both copies: it may have held the newest vote, so
-   *     the node is fenced (durability D-d) and never starts from term 0 because a file is
-   *     unreadable
+   * @throws StorageException if both copies of a slot are lost. The slot may have held the latest
+   *     vote, so the node must not start with an older term or vote (durability D-d)
    */
   static Found find(Disk disk, Path directory, Identity identity) throws IOException {
     Path name = directory.resolve(NAME);
@@ -80,9 +81,9 @@ final class TermVoteFile implements AutoCloseable {
   }
 
   /**
-   * Opens the files for writing, and claims them: they are never replaced and cannot be removed
-   * unnoticed, so that a second process is kept out although LOCK was removed. One that is missing
-   * is made anew from the other (durability F7), which must be claimed first.
+   * Opens and locks both files. They are never replaced, so these locks exclude a second process
+   * even if LOCK was deleted. A missing file is recreated (durability F7) after the remaining one
+   * has been locked.
    */
   static TermVoteFile open(Disk disk, Path directory, Found found) throws IOException {
     Path name = directory.resolve(NAME);
@@ -104,7 +105,9 @@ final class TermVoteFile implements AutoCloseable {
     }
   }
 
-  /** Refuses files that a living process has open, although its LOCK was removed. */
+  /**
+   * Throws if a running process has locked the files, which detects a node whose LOCK was deleted.
+   */
   static void requireUnclaimed(Disk disk, Path directory) throws IOException {
     for (String name : List.of(NAME, COPY)) {
       if (disk.exists(directory.resolve(name))) {
@@ -152,11 +155,11 @@ final class TermVoteFile implements AutoCloseable {
             && slot.incarnation().equals(identity.incarnation()))) {
       throw new StorageException(
           name
-              + " is of cluster '"
+              + " belongs to cluster '"
               + slot.cluster()
               + "' and incarnation "
               + slot.incarnation()
-              + ", the identity beside it of '"
+              + ", but the identity file has '"
               + identity.cluster()
               + "' and "
               + identity.incarnation()
@@ -195,7 +198,7 @@ final class TermVoteFile implements AutoCloseable {
     return newest.hints();
   }
 
-  /** Writes the older slot, forces it, then does the same to its copy. */
+  /** Overwrites and fsyncs the older slot, first in the main file and then in the copy. */
   void save(Ballot ballot, LogRecoveryHints hints, Completion done) {
     TermVoteSlot next = next(ballot, hints);
     ByteBuffer bytes = next.encode();
@@ -208,7 +211,7 @@ final class TermVoteFile implements AutoCloseable {
             done.completed(failure);
             return;
           }
-          // durability F5: the copy is written only when the slot's force has returned
+          // Write the copy only after the fsync, so a crash cannot tear both (durability F5).
           write(
               copy,
               bytes.rewind(),
@@ -232,7 +235,7 @@ final class TermVoteFile implements AutoCloseable {
     to.force(done);
   }
 
-  /** The same, and waits. */
+  /** Blocking version of {@link #save}. */
   void saveNow(Ballot ballot, LogRecoveryHints hints) throws IOException {
     TermVoteSlot next = next(ballot, hints);
     ByteBuffer bytes = next.encode();

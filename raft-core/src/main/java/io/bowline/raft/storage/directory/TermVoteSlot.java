@@ -15,10 +15,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One slot of a ballot file (durability F5): a record of 512 bytes at the begin of a 4096-byte
- * block.
+ * One slot of a {@link TermVoteFile}: a 512-byte record at the start of a 4096-byte block
+ * (durability F5).
  *
- * @param sequence grows by one at each write; the slot's place is its lowest bit
+ * @param sequence increases by one per write; its lowest bit selects the slot
  */
 record TermVoteSlot(
     long sequence,
@@ -26,7 +26,7 @@ record TermVoteSlot(
     Incarnation incarnation,
     Ballot ballot,
     LogRecoveryHints hints) {
-  /** What is written: a whole block, so that a torn write can harm this slot only. */
+  /** Each slot fills a disk block, so that a torn write cannot corrupt the other slot. */
   static final int BLOCK_BYTES = 4096;
 
   static final int VERSION = 2;
@@ -41,7 +41,7 @@ record TermVoteSlot(
   private static final int VOTE_INCARNATION = VOTE + Fields.NAME_BYTES;
   private static final int CRC = RECORD_BYTES - 4;
 
-  /** 0 or 1: which of the two slots this belongs into. */
+  /** Returns the slot's position in the file, 0 or 1. */
   int place() {
     return (int) (sequence & 1);
   }
@@ -65,10 +65,9 @@ record TermVoteSlot(
   }
 
   /**
-   * The slot that stands in a block, if its record is intact and in its place; {@code null}
-   * otherwise.
+   * Decodes a slot; returns {@code null} if it is corrupt or in the wrong position.
    *
-   * @throws StorageException if it is intact, and says what cannot be
+   * @throws StorageException if the checksum is valid but the content is not
    */
   static @Nullable TermVoteSlot decode(Path file, ByteBuffer in, int place)
       throws StorageException {
@@ -78,12 +77,18 @@ record TermVoteSlot(
     if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION || in.getInt(12) != 0) {
       String format = "format version " + in.getInt(8) + " with flags " + in.getInt(12);
       throw in.getInt(8) < MIN_VERSION
-          ? refused(file, format + " is not known here")
+          ? refused(file, format + " is not supported")
           : new StorageException(new NewerFormatException(file + ": " + format));
     }
     for (int at = 40; at < CLUSTER; at += Long.BYTES) {
       if (!Fields.isSane(in.getLong(at)) || !Fields.isSane(in.getLong(16))) {
-        throw refused(file, "its number " + in.getLong(at) + " at byte " + at + " cannot be");
+        throw refused(
+            file,
+            "the value "
+                + in.getLong(at)
+                + " at byte "
+                + at
+                + " or its sequence number is out of range");
       }
     }
     try {
@@ -102,7 +107,11 @@ record TermVoteSlot(
 
   private static StorageException refused(Path file, String why) {
     return new StorageException(
-        file + ": a slot agrees with its checksum, but " + why + ". " + StorageException.WAYS_OUT);
+        file
+            + ": invalid slot despite a valid checksum: "
+            + why
+            + ". "
+            + StorageException.WAYS_OUT);
   }
 
   private static TermVoteSlot decode(ByteBuffer in) {

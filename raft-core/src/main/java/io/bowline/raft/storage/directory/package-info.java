@@ -1,7 +1,7 @@
 /**
- * The directory of a group, whole: its lock, its owner, term and vote, the starts of its peers, and
- * the log and the snapshots that stand in it (durability F0, F5, F7). Uses all other packages of
- * storage, and none of them uses this one. Begin with {@code SegmentedStorage}.
+ * The single-group directory: its lock, identity, term and vote, peer boot IDs, log and snapshots
+ * (durability F0, F5, F7), and the offline operations on it. No other storage package depends on
+ * this one. Start with {@code SegmentedStorage}.
  */
 @NullMarked
 package io.bowline.raft.storage.directory;

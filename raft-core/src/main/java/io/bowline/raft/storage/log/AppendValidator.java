@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks entries before they reach the disk: indexes leave no gap, terms and times never fall. A
- * log that breaks these rules could not be read back.
+ * Checks entries before they are written: indexes must be contiguous, and terms and times must not
+ * decrease. Recovery would reject a log that breaks these rules.
  */
 final class AppendValidator {
   private final TermAndMembershipIndex outline;
@@ -20,9 +20,9 @@ final class AppendValidator {
   }
 
   /**
-   * Refuses a group that breaks them.
+   * Throws {@link IllegalArgumentException} if a batch is invalid.
    *
-   * @throws StorageException if what stands before an overwrite cannot be read
+   * @throws StorageException if the entry before an overwrite cannot be read
    */
   void require(List<EntryBatch> batches) throws StorageException {
     long last = outline.last().index();
@@ -35,14 +35,14 @@ final class AppendValidator {
       if (first <= outline.before().index()
           || first > last + 1
           || batch.lastIndex() > Fields.MOST) {
-        throw refused(batch, "leaves a gap behind " + last);
+        throw refused(batch, "leaves a gap or is out of range: the log ends at " + last);
       }
       if (!batch.isOrdered()
           || batch.termAt(first) < termBefore(batches, i, first)
           || batch.timeAt(first) < timeBefore(batches, i, first)
           || batch.last().term() > Fields.MOST
           || batch.lastTime() > Fields.MOST) {
-        throw refused(batch, "has a term or a time that falls, or is out of range");
+        throw refused(batch, "has a term or time that decreases or is out of range");
       }
       last = batch.lastIndex();
     }
@@ -65,9 +65,7 @@ final class AppendValidator {
     return timeAt(outline, reader, first - 1);
   }
 
-  /**
-   * The replicated time of an entry of the log: only in front of an overwrite it has to be read.
-   */
+  /** Returns an entry's replicated time. Only an overwrite requires reading it from disk. */
   static long timeAt(TermAndMembershipIndex outline, EntryReader reader, long index)
       throws StorageException {
     if (index == outline.last().index()) {
@@ -78,7 +76,9 @@ final class AppendValidator {
         : reader.read(index, 1).lastTime();
   }
 
-  /** The newest of the batches before that one that holds the index; {@code null} if none does. */
+  /**
+   * Returns the last batch before position {@code end} that contains the index, or {@code null}.
+   */
   private static @Nullable EntryBatch holder(List<EntryBatch> batches, int end, long index) {
     for (int i = end - 1; i >= 0; i--) {
       EntryBatch batch = batches.get(i);

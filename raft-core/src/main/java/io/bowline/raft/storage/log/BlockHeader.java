@@ -9,21 +9,21 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header of one group commit (durability F2); {@code byteLength} bytes of frames stand behind
- * it. What only this node knows stands here and never in a frame.
+ * The header of a block, the unit in which the log is written (durability F2). It is followed by
+ * frames, each of which encodes one entry. Node-local data belongs here, never in a frame.
  *
- * @param epoch of the segment that it was written to
- * @param offset where it stands in its file
- * @param number grows by one over all segments of a directory (durability F3)
- * @param durableBlock the highest number whose force, and that of all before it, had returned
- * @param firstOfBlockBefore first index of the block before this one (durability D-g)
- * @param previous what stands before its first entry
- * @param first index of its first entry; of a sync block the next index
- * @param last its last entry; of a sync block the log's
- * @param count how many entries
- * @param byteLength of its frames
- * @param commit the commit index, never above what was durable (durability O5)
- * @param headersCrc CRC32C of the run of its frame headers
+ * @param epoch the random epoch of the containing segment
+ * @param offset the block's offset in its file
+ * @param number the block's sequence number across all segments (durability F3)
+ * @param durableBlock all blocks up to this number had been fsynced when this one was written
+ * @param firstOfBlockBefore the first index of the previous block (durability D-g)
+ * @param previous the entry before the block's first entry
+ * @param first the first entry's index; for a sync block, the log's next index
+ * @param last the last entry; for a sync block, the log's last entry
+ * @param count the number of entries
+ * @param byteLength the total size of the frames
+ * @param commit the commit index, capped at the last durable entry (durability O5)
+ * @param headersCrc CRC32C of the concatenated frame headers
  */
 record BlockHeader(
     Kind kind,
@@ -41,7 +41,9 @@ record BlockHeader(
     int headersCrc) {
   static final int HEADER_BYTES = 128;
 
-  /** One frame more than this may still join a block; a longer group is cut into several. */
+  /**
+   * A larger group commit is split into several blocks. Only a single entry may exceed this size.
+   */
   static final int MAX_JOINED_BYTES = 8 << 20;
 
   private static final int MAGIC = 0x4b4c4242; // "BBLK"
@@ -49,13 +51,13 @@ record BlockHeader(
 
   /** The effect of a block on the log. */
   enum Kind {
-    /** Follows the last entry. */
+    /** Appends entries after the last one. */
     APPEND(1),
-    /** Drops what stood at its first index and behind (durability F6). */
+    /** Replaces all entries from its first index on (durability F6). */
     OVERWRITE(2),
-    /** Puts entries back where they were lost; drops nothing (durability P1). */
+    /** Reserved for repair: restores lost entries without truncating (durability P1). */
     FILL(3),
-    /** Holds no entries, only evidence of what was durable (durability D-c). */
+    /** Has no entries; only records that earlier blocks were durable (durability D-c). */
     SYNC(4);
 
     private final byte code;
@@ -74,7 +76,7 @@ record BlockHeader(
     }
   }
 
-  /** Where the frames end. */
+  /** Returns the file offset after the last frame. */
   long end() {
     return offset + HEADER_BYTES + byteLength;
   }
@@ -101,9 +103,8 @@ record BlockHeader(
   }
 
   /**
-   * The header at {@code at}, if it is intact, knows that it stands at {@code offset} of its file
-   * and holds lengths that may be believed; the caller compares epoch and number. {@code null}
-   * otherwise.
+   * Decodes the header at {@code at}. Returns {@code null} if it is corrupt, inconsistent or was
+   * not written for file offset {@code offset}. The caller must check the epoch and block number.
    */
   static @Nullable BlockHeader decode(ByteBuffer in, int at, long offset, CRC32C crc)
       throws StorageException {

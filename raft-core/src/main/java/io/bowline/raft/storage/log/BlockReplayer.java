@@ -7,8 +7,10 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays blocks in physical order (durability F6), each when evidence has proven it durable: what
- * is not proven may only be in the page cache and is copied first (durability D-h).
+ * Rebuilds the log's indexes by replaying blocks in file order (durability F6). A block stays
+ * pending until a later header, footer or hint proves that it was fsynced. An unproven block may
+ * exist only in the page cache, so recovery must copy it before use (durability D-h). Not
+ * thread-safe.
  */
 final class BlockReplayer {
   private final TermAndMembershipIndex outline;
@@ -19,10 +21,10 @@ final class BlockReplayer {
   private @Nullable Segment appliedIn;
 
   /**
-   * Of a log of which no block was read yet.
+   * Creates a replayer with no blocks.
    *
-   * @param outline says behind which entry it begins
-   * @param files for what stands before an overwrite
+   * @param outline an empty index that defines where the log starts
+   * @param files used to read the entry before an overwrite
    */
   BlockReplayer(TermAndMembershipIndex outline, SegmentFileCache files) {
     this.outline = outline;
@@ -40,13 +42,13 @@ final class BlockReplayer {
     return index;
   }
 
-  /** The next intact block; what it says was durable is proven by it. */
+  /** Queues the next intact block, after applying the blocks that its header proves durable. */
   void add(Segment segment, IntactBlock block) throws StorageException {
     prove(block.block().durableBlock());
     pending.add(new Found(segment, block));
   }
 
-  /** All blocks up to that number are durable. */
+  /** Applies all pending blocks up to {@code number}, which are known to be durable. */
   void prove(long number) throws StorageException {
     while (!pending.isEmpty() && pending.getFirst().block().number() <= number) {
       apply(pending.removeFirst());
@@ -59,7 +61,8 @@ final class BlockReplayer {
     if (block.kind() == BlockHeader.Kind.OVERWRITE
         && block.first() >= 1
         && block.first() <= outline.before().index()) {
-      // It overwrote entries of a file that is gone: the log reaches further back than that file.
+      // The block overwrote entries of a compacted segment, so the log starts earlier than the
+      // segment header says.
       outline.beginBehind(block.previous(), 0);
     } else {
       requireFit(found.segment(), block);
@@ -100,7 +103,10 @@ final class BlockReplayer {
     }
   }
 
-  /** What falls behind in time was never written by this library, and could not be read again. */
+  /**
+   * Rejects a block whose replicated time decreases. The library never writes one and could not
+   * read it.
+   */
   private void requireTime(Segment segment, IntactBlock scanned) throws StorageException {
     BlockHeader block = scanned.block();
     long before = AppendValidator.timeAt(outline, reader, block.previous().index());
@@ -113,44 +119,46 @@ final class BlockReplayer {
               + block.offset()
               + " begins at time "
               + scanned.firstTime()
-              + ", but the entry before it is of "
+              + ", but the previous entry has time "
               + before
               + ". "
               + StorageException.WAYS_OUT);
     }
   }
 
-  /** Blocks that a footer leaves out: they were copied into the segment behind it. */
+  /**
+   * Discards blocks that the footer excludes. An earlier recovery copied them to the next segment.
+   */
   void dropPending() {
     pending.clear();
   }
 
-  /** Intact blocks that nothing proves. */
+  /** Returns the intact blocks that are not known to be durable. */
   Deque<Found> pending() {
     return pending;
   }
 
-  /** The last block that counts; {@code null} before the first. */
+  /** Returns the last applied block, or {@code null}. */
   @Nullable IntactBlock applied() {
     return applied;
   }
 
-  /** The segment of that block. */
+  /** Returns the segment of the last applied block, or {@code null}. */
   @Nullable Segment appliedIn() {
     return appliedIn;
   }
 
-  /** Whether that segment holds a block that counts. */
+  /** Returns whether the last applied block is in the given segment. */
   boolean isIn(@Nullable Segment segment) {
     return appliedIn != null && appliedIn == segment;
   }
 
-  /** The number of the last block that counts; 0 before the first. */
+  /** Returns the number of the last applied block, or 0. */
   long appliedNumber() {
     return applied == null ? 0 : applied.number();
   }
 
-  /** The number of the last intact block, proven or not: V. */
+  /** Returns the number of the last intact block, whether applied or pending. */
   long lastNumber() {
     return pending.isEmpty() ? appliedNumber() : pending.getLast().block().number();
   }

@@ -12,8 +12,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open end of the log: turns group commits into blocks and writes them behind one another,
- * through one direct buffer that is filled, written and used again. Forces nothing. One thread.
+ * Encodes group commits as blocks and appends them to the active segment through a reusable direct
+ * buffer. The caller is responsible for fsync. Owned by the log stage.
  */
 final class BlockWriter {
   private static final int FIRST_STAGING = 64 << 10;
@@ -24,7 +24,10 @@ final class BlockWriter {
   private final SparseLogIndex index;
   private final FrameHeaderChecksum run = new FrameHeaderChecksum();
 
-  /** From {@link #stagedAt} on; between two writes it keeps the begin of a unit half written. */
+  /**
+   * Holds file content from offset {@link #stagedAt}. Between writes it keeps the last partial
+   * write unit.
+   */
   private ByteBuffer staging = DiskFile.memory(FIRST_STAGING);
 
   private long stagedAt;
@@ -45,16 +48,17 @@ final class BlockWriter {
   private BlockHeader.@Nullable Kind lastKind;
   private long commit;
 
-  /** One block to be: a batch, and whether it drops what stood there. */
+  /** The entries and kind of a block that is about to be written. */
   private record Piece(EntryBatch batch, BlockHeader.Kind kind) {}
 
   /**
-   * Begins in a segment that has no blocks and no header yet.
+   * Creates a writer for a segment that has no header or blocks yet.
    *
-   * @param durableBlock the number of the last block in the log: all before it is durable
-   * @param firstOfLastBlock its first index
-   * @param commit a commit index that was known
-   * @param lastNumber the highest number ever seen: the next block is above it (durability F3)
+   * @param durableBlock the number of the log's last block; it and all earlier ones are durable
+   * @param firstOfLastBlock the first index of that block
+   * @param commit the last known commit index
+   * @param lastNumber the highest block number ever seen; new blocks get higher ones (durability
+   *     F3)
    */
   BlockWriter(
       Segment segment,
@@ -79,7 +83,7 @@ final class BlockWriter {
     this.unit = file.writeUnit();
   }
 
-  /** Goes on in another segment; its header is written with its first block. */
+  /** Switches to a new segment, whose header is written together with its first block. */
   void startSegment(Segment next, DiskFile nextFile, SegmentPreallocator nextZeros) {
     segment = next;
     file = nextFile;
@@ -96,7 +100,7 @@ final class BlockWriter {
     return segment;
   }
 
-  /** The segment's file, open to be written. */
+  /** Returns the active segment's file. */
   DiskFile file() {
     return file;
   }
@@ -105,7 +109,7 @@ final class BlockWriter {
     return zeros;
   }
 
-  /** Where the next block begins. */
+  /** Returns the file offset of the next block. */
   long position() {
     return position;
   }
@@ -123,34 +127,34 @@ final class BlockWriter {
     return commit;
   }
 
-  /** Whether no block stands in this segment yet. */
+  /** Returns whether the active segment has no blocks. */
   boolean isEmpty() {
     return blocks == 0;
   }
 
-  /** Whether what was last written is evidence of all entries' durability, or needs none. */
+  /** Returns whether no sync block is needed: the segment is empty or already ends with one. */
   boolean tailIsProven() {
     return blocks == 0 || lastKind == BlockHeader.Kind.SYNC;
   }
 
-  /** The same, if anything was written here. */
+  /** Calls {@link #durable} unless the segment is empty. */
   void durableIfWritten() {
     if (blocks > 0) {
       durable();
     }
   }
 
-  /** All that was written is durable: the next block says so (durability F3). */
+  /** Marks all written blocks as durable. The next block header records this (durability F3). */
   void durable() {
     durableBlock = lastBlock;
   }
 
-  /** Notes the commit index; never above what is durable (durability O5). */
+  /** Advances the commit index hint, capped at the last durable entry (durability O5). */
   void noteCommit(long index) {
     commit = Math.max(commit, Math.min(index, outline.last().index()));
   }
 
-  /** At most so many bytes of file will {@link #write} take for these batches. */
+  /** Returns an upper bound on the file space that {@link #write} needs for these batches. */
   long room(List<EntryBatch> batches) {
     long bytes = 0;
     for (EntryBatch batch : batches) {
@@ -161,7 +165,7 @@ final class BlockWriter {
     return bytes;
   }
 
-  /** Writes one group commit into the page cache, below the zeros. */
+  /** Writes one group commit into preallocated space, without fsync. */
   void write(List<EntryBatch> batches) throws IOException {
     beginStaging();
     List<Piece> pieces = pieces(batches);
@@ -173,13 +177,13 @@ final class BlockWriter {
       outline.append(batch);
     }
     finish();
-    for (int i = 0; i < written.length; i++) { // readers look only where bytes are
+    for (int i = 0; i < written.length; i++) { // expose blocks to readers only once written
       EntryBatch batch = pieces.get(i).batch();
       index.add(segment, written[i], visitor -> FrameCursor.walk(batch, visitor));
     }
   }
 
-  /** Writes a block without entries: evidence that all before it is durable (durability D-c). */
+  /** Writes an empty block that records the durability of all earlier blocks (durability D-c). */
   void writeSync() throws IOException {
     beginStaging();
     EntryId last = outline.last();
@@ -189,13 +193,13 @@ final class BlockWriter {
     index.add(segment, block, null);
   }
 
-  /** Writes the header alone, of a segment that begins without a block. */
+  /** Writes only the segment header. */
   void writeHeader() throws IOException {
     beginStaging();
     finish();
   }
 
-  /** Seals the segment: all its blocks are durable already (durability F4). */
+  /** Seals the segment. All its blocks must already be durable (durability F4). */
   void writeFooter() throws IOException {
     SegmentHeader header = segment.header();
     new SegmentFooter(
@@ -212,8 +216,7 @@ final class BlockWriter {
   }
 
   /**
-   * Cuts and joins: entries that follow one another make one block, in bounds; see {@link
-   * BlockHeader}.
+   * Merges consecutive batches into blocks, starting a new block at an overwrite or the size limit.
    */
   private List<Piece> pieces(List<EntryBatch> batches) {
     List<Piece> pieces = new ArrayList<>(batches.size());
@@ -227,7 +230,7 @@ final class BlockWriter {
       }
       if (batch.firstIndex() > last + 1) {
         throw new IllegalArgumentException(
-            "entries from " + batch.firstIndex() + " leave a gap behind " + last);
+            "entries from " + batch.firstIndex() + " leave a gap after index " + last);
       }
       boolean overwrites = batch.firstIndex() <= last;
       if (overwrites || bytes + batch.byteLength() > BlockHeader.MAX_JOINED_BYTES) {
@@ -334,7 +337,8 @@ final class BlockWriter {
   }
 
   /**
-   * Writes all that is staged, with zeros up to a whole unit; keeps what the next write repeats.
+   * Writes the buffer, zero-padded to the write unit. Keeps the partial unit for the next write to
+   * repeat.
    */
   private void finish() throws IOException {
     int length = staging.position();
@@ -345,7 +349,7 @@ final class BlockWriter {
     keep(length & -unit, length);
   }
 
-  /** Makes place in the buffer: writes the whole units that it holds. */
+  /** Frees buffer space by writing all complete write units. */
   private void flush() throws IOException {
     int length = staging.position();
     int whole = length & -unit;
@@ -356,12 +360,15 @@ final class BlockWriter {
   private void writeOut(int length) throws IOException {
     if (stagedAt + length > zeros.reached()) {
       throw new IllegalStateException(
-          segment.name() + ": a write to " + (stagedAt + length) + " passes the zeros");
+          segment.name()
+              + ": a write up to byte "
+              + (stagedAt + length)
+              + " exceeds the preallocated space");
     }
     file.write(staging.slice(0, length), stagedAt);
   }
 
-  /** Moves what stands from there on to the buffer's begin. */
+  /** Moves the given range to the start of the buffer and discards the rest. */
   private void keep(int from, int to) {
     staging.limit(to).position(from);
     staging.compact();

@@ -1,10 +1,10 @@
 package io.bowline.raft.storage.log;
 
-/** The mean size of the latest group commits. One thread. */
+/** A moving average of group commit sizes. Owned by the log stage. */
 final class CommitSizeAverage {
   /**
-   * Where groups are larger in the mean, no zeros are written ahead of them: all bytes would be
-   * written twice, which costs more from here on than the journal commit of a longer file.
+   * Above this average, preallocation is skipped: writing every byte twice would cost more than the
+   * file system journal commit needed to extend the file.
    */
   private static final long LARGE = 16 << 10;
 

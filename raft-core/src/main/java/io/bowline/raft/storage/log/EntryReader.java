@@ -10,8 +10,8 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * Reads entries back, about as many bytes at once as were asked for. The frames are moved together
- * in the array that was read, so that what comes out is one run; every checksum is verified.
+ * Reads entries from segment files and verifies their checksums. Block headers and padding are
+ * removed in place, so the result is one contiguous run of frames. Thread-safe.
  */
 final class EntryReader {
   private final SparseLogIndex index;
@@ -38,7 +38,8 @@ final class EntryReader {
       failure = e;
     }
     if (index.find(firstIndex, 1).length == 0) {
-      // Its file went meanwhile, or is written again with other entries: a snapshot stands for it.
+      // The segment was compacted, and perhaps recycled, during the read. A snapshot covers the
+      // entries.
       return EntryBatch.EMPTY;
     }
     if (failure != null) {
@@ -64,7 +65,7 @@ final class EntryReader {
     }
   }
 
-  /** One read for each run of parts that follow one another in their file. */
+  /** Loads the file ranges, merging adjacent ones into a single read. */
   private byte[] load(SparseLogIndex.Part[] parts) throws StorageException {
     long length = 0;
     for (SparseLogIndex.Part part : parts) {
@@ -105,7 +106,7 @@ final class EntryReader {
     int at = from;
     int frames = part.left();
     int target = to;
-    boolean cut = part.left() > 0; // in the middle of a block: its last index is not known
+    boolean cut = part.left() > 0; // starts mid-block, so the block's last index is unknown
     while (at < end) {
       if (frames == 0) {
         BlockHeader block = BlockHeader.decode(in, at, at + shift, crc);
@@ -121,7 +122,7 @@ final class EntryReader {
       System.arraycopy(bytes, at, bytes, target, kept);
       target += kept;
       if (kept < length) {
-        break; // what stands behind was overwritten later
+        break; // the remaining entries were overwritten by a later block
       }
       at += length;
       if (frames == length) {
@@ -132,7 +133,7 @@ final class EntryReader {
     return target;
   }
 
-  /** How many of these bytes are frames of indexes up to {@code last}. */
+  /** Returns the total size of the leading frames with indexes up to {@code last}. */
   private static int upTo(long last, byte[] bytes, int from, int length) {
     int at = from;
     int end = from + length;
@@ -146,7 +147,7 @@ final class EntryReader {
       }
       at += Frame.HEADER_BYTES + payload;
     }
-    return length; // all of them, or a broken one: decoding says which
+    return length; // includes any corrupt frame, which decoding will report
   }
 
   private static StorageException damaged(SparseLogIndex.Part part, String what) {

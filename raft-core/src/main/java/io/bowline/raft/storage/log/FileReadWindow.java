@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** A window onto a file that is read front to back, a large piece at a time. */
+/** A sliding buffer for reading a file sequentially in large chunks. Not thread-safe. */
 final class FileReadWindow {
   private static final int BYTES = 1 << 20;
 
@@ -32,7 +32,7 @@ final class FileReadWindow {
     return size;
   }
 
-  /** Brings these bytes into the window, if the file has them all. */
+  /** Loads the given range into the window; returns false if the file is too short. */
   boolean load(long offset, long needed) throws IOException {
     if (offset + needed > size || needed > Integer.MAX_VALUE) {
       return false;
@@ -43,13 +43,13 @@ final class FileReadWindow {
     return offset + needed <= start + length;
   }
 
-  /** What is in the window already is not read again: a scan goes front to back. */
+  /** Slides the window, keeping any overlap so that a forward scan reads each byte once. */
   private void move(long offset, int needed) throws IOException {
     int kept = offset >= start && offset < start + length ? (int) (start + length - offset) : 0;
     byte[] before = bytes;
     int from = at(offset);
     if (needed > view.capacity()) {
-      bytes = new byte[needed]; // never more than the file has
+      bytes = new byte[needed]; // bounded by the file size
       view = wrap(bytes);
     }
     System.arraycopy(before, kept == 0 ? 0 : from, bytes, 0, kept);
@@ -69,12 +69,12 @@ final class FileReadWindow {
     return bytes;
   }
 
-  /** Where a loaded offset lies in the window. */
+  /** Converts a loaded file offset to a position in the window. */
   int at(long offset) {
     return (int) (offset - start);
   }
 
-  /** The end of what is not zero in the file from that offset on; the offset itself if all is. */
+  /** Returns the offset after the last non-zero byte, or {@code offset} if only zeros follow it. */
   long endOfContent(long offset) throws IOException {
     long end = offset;
     long at = offset;
@@ -86,7 +86,7 @@ final class FileReadWindow {
     return end;
   }
 
-  /** Where the last byte that is not zero stands in that part of the window; -1 if none does. */
+  /** Returns the position of the last non-zero byte in this range of the window, or -1. */
   private int lastContent(int from, int to) {
     int at = to;
     while (at - Long.BYTES >= from && view.getLong(at - Long.BYTES) == 0) {

@@ -3,11 +3,14 @@ package io.bowline.raft.storage.log;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Frame;
 
-/** Walks over the frames of a batch in memory, without an object for each. */
+/** Iterates over the frames of a batch without allocating an object per frame. */
 final class FrameCursor {
   private FrameCursor() {}
 
-  /** CRC32C of the run of frame headers: what a block's header says of them (durability F2). */
+  /**
+   * Returns the CRC32C of the concatenated frame headers, as stored in the block header (durability
+   * F2).
+   */
   static int headersCrc(EntryBatch batch, FrameHeaderChecksum run) {
     run.reset();
     batch.writeTo(
@@ -21,7 +24,7 @@ final class FrameCursor {
     return run.value();
   }
 
-  /** Shows each frame's index and its offset behind the first. */
+  /** Visits each frame with its entry index and its byte offset from the first frame. */
   static void walk(EntryBatch batch, SparseLogIndex.FrameVisitor visitor) {
     int[] before = new int[1];
     batch.writeTo(

@@ -4,8 +4,8 @@ import io.bowline.raft.model.Frame;
 import java.util.zip.CRC32C;
 
 /**
- * CRC32C of a run of frame headers, gathered first: one call for a hundred headers costs a fraction
- * of a call for each.
+ * Computes the CRC32C of consecutive frame headers. Headers are buffered, because one update for a
+ * hundred headers is much cheaper than one update each. Not thread-safe.
  */
 final class FrameHeaderChecksum {
   private final byte[] gathered = new byte[100 * Frame.HEADER_BYTES];
@@ -17,7 +17,7 @@ final class FrameHeaderChecksum {
     length = 0;
   }
 
-  /** The header that stands there follows those before. */
+  /** Adds the frame header at offset {@code at}. */
   void add(byte[] bytes, int at) {
     if (length == gathered.length) {
       crc.update(gathered, 0, length);

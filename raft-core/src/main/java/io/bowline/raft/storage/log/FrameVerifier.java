@@ -17,9 +17,8 @@ import java.util.Locale;
 import java.util.zip.CRC32C;
 
 /**
- * Verifies the frames of one block and notes its outline on the way. The checksum over all frame
- * headers vouches for each of them; only if it does not agree is every header verified by its own,
- * to say which is spoilt.
+ * Verifies the frames of one block and collects their terms and memberships. One checksum covers
+ * all frame headers; only if it fails is each header checked separately, to locate the corruption.
  */
 final class FrameVerifier {
   private final Path path;
@@ -47,7 +46,10 @@ final class FrameVerifier {
     this.crc = crc;
   }
 
-  /** The frames stand at {@code from} of the array, and at {@code offset} of the file. */
+  /**
+   * Verifies frames that start at position {@code from} in the array and at {@code offset} in the
+   * file.
+   */
   void read(byte[] bytes, int from, long offset) throws StorageException {
     boolean headersAgree = walksThrough(bytes, from);
     int at = from;
@@ -57,7 +59,7 @@ final class FrameVerifier {
     long runFirst = block.first();
     for (long index = block.first(); index <= block.last().index(); index++) {
       if (!headersAgree && !isWhole(bytes, at, end, index, runTerm)) {
-        spoil(index, block.last().index(), "no valid frame of " + index, offset + at - from);
+        spoil(index, block.last().index(), "no valid frame for entry " + index, offset + at - from);
         return;
       }
       requireKnown(bytes, at, end, offset + at - from);
@@ -75,7 +77,8 @@ final class FrameVerifier {
       }
       long time = Frame.time(bytes, at);
       if (time < lastTime || time > Fields.MOST) {
-        String what = "the time of " + index + " is " + time + " behind " + lastTime;
+        String what =
+            "entry " + index + " has invalid time " + time + " (previous time " + lastTime + ")";
         spoil(index, block.last().index(), what, offset + at - from);
         return;
       }
@@ -88,12 +91,14 @@ final class FrameVerifier {
       spoil(
           block.first(),
           block.last().index(),
-          "the frame headers do not agree with the block's",
+          "the frame headers do not agree with the block header",
           block.offset());
     }
   }
 
-  /** Whether the frames fill the block, in order, and their headers agree with its checksum. */
+  /**
+   * Returns whether the frames are in order, fill the block exactly and match its header checksum.
+   */
   private boolean walksThrough(byte[] bytes, int from) {
     run.reset();
     int at = from;
@@ -170,12 +175,12 @@ final class FrameVerifier {
     }
   }
 
-  /** What is wrong with them. */
+  /** Returns the corruption found; empty if all frames are intact. */
   List<LogCorruption> spoilt() {
     return spoilt;
   }
 
-  /** The block, if nothing is. */
+  /** Returns the verified block. Valid only if no corruption was found. */
   IntactBlock block(int headersCrc, long blocks, long entries) {
     return new IntactBlock(
         block, runs, memberships, firstTime, lastTime, anchors, headersCrc, blocks, entries);

@@ -6,8 +6,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers whether room for more entries could be prepared (durability D-e), and tells each
- * change.
+ * Tracks whether preallocation is failing for lack of space (durability D-e), and notifies a
+ * listener of each change. Thread-safe.
  */
 final class FreeSpaceState {
   private @Nullable RoomListener listener;
@@ -24,16 +24,14 @@ final class FreeSpaceState {
     return lack != null;
   }
 
-  /** Preparing failed. */
   synchronized void lacks(IOException why) {
     boolean tell = lack == null;
-    lack = StorageException.inWords("no segment is made", why);
+    lack = StorageException.inWords("cannot create a log segment", why);
     if (tell && listener != null) {
       listener.room(lack);
     }
   }
 
-  /** Preparing succeeded. */
   synchronized void found() {
     boolean tell = lack != null;
     lack = null;

@@ -5,12 +5,12 @@ import io.bowline.raft.model.TermRun;
 import java.util.List;
 
 /**
- * A block that was read and found intact, as far as the log's outline and index need it.
+ * The metadata of a verified block, as needed to rebuild the log's indexes.
  *
- * @param anchors some of its frames, far apart, if it is long
- * @param headersCrc CRC32C of all block headers of its segment up to its own
- * @param blocks of its segment so far
- * @param entries in these
+ * @param anchors positions of sampled frames in a long block
+ * @param headersCrc CRC32C of the segment's block headers, up to and including this one
+ * @param blocks the number of blocks in the segment so far
+ * @param entries the number of entries in those blocks
  */
 record IntactBlock(
     BlockHeader block,
@@ -22,10 +22,10 @@ record IntactBlock(
     int headersCrc,
     long blocks,
     long entries) {
-  /** Anchors are not closer than this. */
+  /** The minimum distance between anchors, in bytes. */
   static final int ANCHOR_STEP = SparseLogIndex.ANCHOR_BYTES / 4;
 
-  /** A frame's index and its offset behind the block's header. */
+  /** A frame's entry index and its byte offset from the end of the block header. */
   record Anchor(long index, int at) {}
 
   long number() {

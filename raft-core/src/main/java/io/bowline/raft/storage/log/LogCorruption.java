@@ -4,16 +4,18 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A spoilt place in a log (durability D-a, D-g) and the indexes that are faulty because of it. */
+/**
+ * A corrupt region of the log and the indexes that it makes untrustworthy (durability D-a, D-g).
+ */
 sealed interface LogCorruption {
-  /** Stands for "and all behind it" as a last index. */
+  /** A last index that means "to the end of the log". */
   long OPEN_END = Long.MAX_VALUE;
 
-  /** Where it was found. */
+  /** The affected segment file. */
   Path file();
 
   /**
-   * The first block that it concerns: what is not proven durable may be a torn tail (durability
+   * The first affected block. Unless it is known to be durable, it may be a torn tail (durability
    * D-b).
    */
   long firstBlock();
@@ -21,20 +23,20 @@ sealed interface LogCorruption {
   /** The first faulty index. */
   long firstIndex();
 
-  /** The last one; less than the first if no entry is lost. */
+  /** The last faulty index; less than the first if no entry is lost. */
   long lastIndex();
 
-  /** File, offset and what is wrong there. */
+  /** Describes the file, offset and problem. */
   String what();
 
-  /** All of them in words. */
+  /** Describes all corruptions in one message. */
   static String text(List<LogCorruption> all) {
     return all.stream()
         .map(one -> one.what() + ": " + one.indexes())
         .collect(Collectors.joining("; "));
   }
 
-  /** The faulty indexes in words. */
+  /** Describes the range of faulty indexes. */
   default String indexes() {
     if (lastIndex() == OPEN_END) {
       return "indexes from " + firstIndex() + " on are faulty";
@@ -47,7 +49,7 @@ sealed interface LogCorruption {
         : "indexes " + firstIndex() + " to " + lastIndex() + " are faulty";
   }
 
-  /** A block's header is whole, frames behind it are not. */
+  /** A block with an intact header and corrupt frames. */
   record SpoiltEntries(Path file, long firstBlock, long firstIndex, long lastIndex, String why)
       implements LogCorruption {
     @Override
@@ -56,7 +58,7 @@ sealed interface LogCorruption {
     }
   }
 
-  /** Blocks that must have been here are not. */
+  /** A range of missing or unreadable blocks. */
   record MissingBlocks(
       Path file, long offset, long firstBlock, long lastBlock, long firstIndex, long lastIndex)
       implements LogCorruption {
@@ -70,7 +72,7 @@ sealed interface LogCorruption {
     }
   }
 
-  /** A segment's own header or footer is spoilt, or the file is gone. */
+  /** A segment that is missing, or whose header or footer is corrupt. */
   record SpoiltSegment(Path file, long firstIndex, long lastIndex, String why)
       implements LogCorruption {
     @Override

@@ -20,8 +20,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code DIR/log} before it is open. A new one begins; one that is there is first read, which
- * changes nothing, and then reopened, which makes all that is believed durable (durability D-h).
+ * Creates or recovers the log in {@code DIR/log}. Recovery has two steps: {@link #read} verifies
+ * the log without changing it, and {@link #reopen} makes the recovered entries durable (durability
+ * D-h). Not thread-safe.
  */
 public final class LogDirectory {
   private static final int COPIED_AT_ONCE = 1 << 20;
@@ -33,9 +34,9 @@ public final class LogDirectory {
   private @Nullable RecoveryScan found;
 
   /**
-   * In that directory.
+   * Creates an instance without accessing the directory.
    *
-   * @param background runs the tasks that prepare room ahead of the log writer
+   * @param background runs the tasks that preallocate log files
    */
   public LogDirectory(Disk disk, Path directory, StorageOptions options, Executor background) {
     this.disk = disk;
@@ -44,22 +45,23 @@ public final class LogDirectory {
     this.background = background;
   }
 
-  /** The log of a new directory. */
+  /** Creates an empty log. */
   public SegmentedLog begin(Identity owner, RandomGenerator random, Poison poison)
       throws IOException {
     return open(reopening(owner, random).begin(), random, poison);
   }
 
   /**
-   * Reads all that is there.
+   * Reads and verifies all segments.
    *
-   * @param durableBlock the highest block number that the ballot proves durable
-   * @param usedBlock no block number up to this one is used again
-   * @param ballotTerm no entry may be of a later one (durability O2)
-   * @param snapshot the newest one's last entry: up to there nothing is missed (durability D-i)
-   * @param namedIndex of the newest one that has a name, whole or not: the log was compacted up to
-   *     there at most (durability F7)
-   * @throws StorageException if not all of it can be believed
+   * @param durableBlock the highest block number that the ballot file records as durable
+   * @param usedBlock block numbers up to this one must not be reused
+   * @param ballotTerm the stored term, which no entry may exceed (durability O2)
+   * @param snapshot the newest snapshot's last entry; entries up to it may be missing (durability
+   *     D-i)
+   * @param namedIndex the index of the newest snapshot file, even if corrupt; compaction cannot
+   *     have passed it (durability F7)
+   * @throws StorageException if the log is corrupt or incomplete
    */
   public void read(
       Identity owner,
@@ -77,11 +79,11 @@ public final class LogDirectory {
   }
 
   /**
-   * Reads all that is there, damaged or not, and changes nothing.
+   * Determines the intact prefix of a possibly corrupt log, without changing it.
    *
-   * @param durableBlock the highest block number that the ballot proves durable
-   * @param snapshot the last entry of the newest one that is whole
-   * @throws StorageException if files are not this directory's, or do not fit each other
+   * @param durableBlock the highest block number that the ballot file records as durable
+   * @param snapshot the last entry of the newest intact snapshot
+   * @throws StorageException if segments belong to another directory or contradict each other
    */
   public RecoverableLog survey(Identity owner, long durableBlock, EntryId snapshot)
       throws IOException {
@@ -91,8 +93,8 @@ public final class LogDirectory {
   }
 
   /**
-   * Removes all from the first damage on, so that what is left can be read. Newest first: after a
-   * crash the next survey finds the same whole part.
+   * Truncates the log at the first corruption. Deletes the newest files first, so that a retry
+   * after a crash finds the same intact prefix.
    */
   public void cutOff(RecoverableLog found, Identity owner, RandomGenerator random)
       throws IOException {
@@ -155,22 +157,22 @@ public final class LogDirectory {
         .orElse(null);
   }
 
-  /** The number of the last block that counts. */
+  /** Returns the number of the last block known to be durable. */
   public long lastBlock() {
     return found().replay().appliedNumber();
   }
 
-  /** What was found, for the operator. */
+  /** Returns the recovery findings for the operator. */
   public RecoveryReport report() {
     return found().report();
   }
 
-  /** The log that was read, to be looked at and not to be opened. */
+  /** Returns a read-only view of the log. Requires {@link #read}. */
   public ReadOnlyLog view() throws IOException {
     return new ReadOnlyLog(disk, found().replay());
   }
 
-  /** Opens the log that was read, for the next start of its owner. */
+  /** Opens the log for appending. Requires {@link #read}. */
   public SegmentedLog reopen(Identity owner, RandomGenerator random, Poison poison)
       throws IOException {
     return open(reopening(owner, random).reopen(found()), random, poison);

@@ -17,10 +17,9 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Makes a log that was read back durable before its first use, and opens it for appends (durability
- * D-h): seals what an earlier process wrote, front to back, copies what nothing proves durable, and
- * starts a segment with a new epoch. Each step is idempotent: a crash at any write leads to a
- * recovery with the same result.
+ * Makes a recovered log durable and opens it for appending (durability D-h). It seals the last
+ * segment, starts one with a new epoch, and copies into it the blocks that are not known to be
+ * durable. Each step is idempotent, so a crash at any write leads to the same recovered log.
  */
 final class LogReopener {
   private final Disk disk;
@@ -37,7 +36,7 @@ final class LogReopener {
     this.random = random;
   }
 
-  /** The log of a new directory. */
+  /** Creates an empty log. */
   RecoveredLog begin() throws IOException {
     SegmentHeader header = header(1, 1, EntryId.ZERO);
     Path path = directory.resolve(NextSegmentPreparer.name(1, NextSegmentPreparer.LOG));
@@ -49,10 +48,10 @@ final class LogReopener {
         List.of());
   }
 
-  /** The log that was read. */
+  /** Opens a scanned log for appending. */
   RecoveredLog reopen(RecoveryScan found) throws IOException {
     removeHalfMade();
-    for (Path gone : found.settled()) { // front to back: what is left is without a gap
+    for (Path gone : found.settled()) { // oldest first, so that a crash leaves no gap
       disk.delete(gone);
       disk.syncDirectory(directory);
     }
@@ -62,7 +61,7 @@ final class LogReopener {
     if (sealed != null) {
       seal(sealed, found.tailEnd(), replay);
       number++;
-    } // else nothing in the last file is proven, not even its header: it is replaced as a whole
+    } // Otherwise nothing in the last file is known to be durable, so it is replaced entirely.
     SegmentHeader header = header(number, found.highestNumber() + 1, replay.outline().last());
     Path path = directory.resolve(NextSegmentPreparer.name(number, NextSegmentPreparer.LOG));
     List<Segment> before =
@@ -84,7 +83,7 @@ final class LogReopener {
         last);
   }
 
-  /** Files that were prepared, or not finished, by an earlier process. */
+  /** Deletes preallocated and temporary files left by an earlier process. */
   private void removeHalfMade() throws IOException {
     boolean removed = false;
     for (String name : disk.list(directory)) {
@@ -99,14 +98,14 @@ final class LogReopener {
   }
 
   /**
-   * Writes the footer behind the last intact block, proven or not: what is not proven must stay
-   * readable until its copy is durable. A footer that is there already may be in the page cache
-   * only, so it is written again.
+   * Writes the footer after the last intact block, because unproven blocks must stay readable until
+   * their copies are durable. An existing footer is rewritten, because it may exist only in the
+   * page cache.
    */
   private void seal(Segment segment, long end, BlockReplayer replay) throws IOException {
     IntactBlock last = replay.applied();
     if (last == null) {
-      throw new AssertionError("a segment without a block is not sealed");
+      throw new AssertionError("cannot seal a segment that has no blocks");
     }
     SegmentFooter footer =
         new SegmentFooter(
@@ -126,7 +125,10 @@ final class LogReopener {
     }
   }
 
-  /** durability F7: a temp file, its force, its name, the directory's force. */
+  /**
+   * Creates the segment atomically: write a temporary file, fsync, rename, fsync the directory
+   * (durability F7).
+   */
   private RecoveredLog publish(
       SegmentHeader header,
       Path path,
@@ -154,8 +156,8 @@ final class LogReopener {
   }
 
   /**
-   * The header, and copies of the blocks that nothing proves durable, under new numbers (durability
-   * F3).
+   * Writes the segment header and copies the blocks not known to be durable, with new numbers
+   * (durability F3).
    */
   private BlockWriter write(
       Segment segment, DiskFile file, BlockReplayer replay, long highestNumber) throws IOException {
@@ -174,7 +176,7 @@ final class LogReopener {
             highestNumber,
             last == null ? 0 : last.block().commit());
     writer.writeHeader();
-    if (!replay.pending().isEmpty()) { // all of them stand in the last file
+    if (!replay.pending().isEmpty()) { // all pending blocks are in the last file
       try (DiskFile from = disk.open(replay.pending().getFirst().segment().path())) {
         for (BlockReplayer.Found found : replay.pending()) {
           copy(found, from, writer);

@@ -10,9 +10,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file that becomes the next segment, prepared ahead under another name: zero-filled and forced
- * (durability F4). It holds nothing yet, so an error in here is no failed write (durability D-e).
- * The background task and the log writer take turns; the first one makes it.
+ * Prepares the next segment file under a temporary name, zero-filled and fsynced (durability F4).
+ * The file holds no entries yet, so running out of space here is not a failed write (durability
+ * D-e).
+ *
+ * <p>Thread-safe. The background task or the log writer creates the file, whichever comes first.
  */
 final class NextSegmentPreparer {
   static final String LOG = ".log";
@@ -27,10 +29,10 @@ final class NextSegmentPreparer {
   private long used;
   private boolean closed;
 
-  /** A prepared file, open. */
+  /** A prepared, open segment file. */
   record Ready(Path path, long number, DiskFile file, SegmentPreallocator zeros) {}
 
-  /** Of the segments behind that one. */
+  /** Creates a preparer for the segments after number {@code used}. */
   NextSegmentPreparer(Disk disk, Path directory, RecycledSegmentPool spares, long used) {
     this.disk = disk;
     this.directory = directory;
@@ -38,14 +40,14 @@ final class NextSegmentPreparer {
     this.used = used;
   }
 
-  /** The name of a segment, or of what becomes one: 20 digits and what it is. */
+  /** Returns a file name made of the 20-digit segment number and a suffix. */
   static String name(long number, String kind) {
     return String.format(Locale.ROOT, "%020d%s", number, kind);
   }
 
   /**
-   * The same in the background, which may come late: a file that the writer has made meanwhile, or
-   * that nobody wants any more, is not made again.
+   * Background version of {@link #prepare}. The task may run late, so it does nothing if the
+   * segment is already in use or the log is closed.
    */
   void prepareAhead(long number, long zeroBytes) throws IOException {
     lock.lock();
@@ -58,7 +60,7 @@ final class NextSegmentPreparer {
     }
   }
 
-  /** Makes the file if it is not there yet. */
+  /** Returns the prepared file, creating it if necessary. */
   Ready prepare(long number, long zeroBytes) throws IOException {
     lock.lock();
     try {
@@ -102,7 +104,10 @@ final class NextSegmentPreparer {
     }
   }
 
-  /** A file that was part of the log begins anew: by its header alone an old block would count. */
+  /**
+   * Reuses a compacted segment file. Zeroes its header, which would otherwise validate the old
+   * blocks.
+   */
   private Ready makeOf(Path spare, long number, long step) throws IOException {
     DiskFile file = disk.open(spare);
     boolean done = false;
@@ -123,7 +128,7 @@ final class NextSegmentPreparer {
     disk.delete(path);
   }
 
-  /** Whether one is there. */
+  /** Returns whether a prepared file is available. */
   boolean isReady() {
     lock.lock();
     try {
@@ -133,7 +138,7 @@ final class NextSegmentPreparer {
     }
   }
 
-  /** It has become a segment: the next call of {@link #prepare} makes another. */
+  /** Records that the prepared file is now the active segment. */
   void used(long number) {
     lock.lock();
     try {
@@ -144,7 +149,7 @@ final class NextSegmentPreparer {
     }
   }
 
-  /** Removes what was prepared and not used. */
+  /** Deletes any unused prepared file. */
   void close() throws IOException {
     lock.lock();
     try {

@@ -9,17 +9,14 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A log that was read and is not opened: its entries as the next start believes them. Changes
- * nothing. One thread at a time.
- */
+/** A read-only view of the entries that the next start would recover. Not thread-safe. */
 public final class ReadOnlyLog implements Closeable {
   private final SegmentFileCache files;
   private final EntryReader proven;
   private final long first;
   private long lastProven;
 
-  /** Behind those: what nothing proves durable, and a start copies first (durability D-h). */
+  /** Trailing entries not known to be durable, which a start would copy (durability D-h). */
   private final List<EntryBatch> copied = new ArrayList<>();
 
   ReadOnlyLog(Disk disk, BlockReplayer replay) throws IOException {
@@ -36,7 +33,7 @@ public final class ReadOnlyLog implements Closeable {
     }
   }
 
-  /** What stood at its first index and behind is dropped (durability F6). */
+  /** Appends a batch, replacing any entries from its first index on (durability F6). */
   private void add(EntryBatch batch) {
     long end = batch.firstIndex() - 1;
     lastProven = Math.min(lastProven, end);
@@ -46,19 +43,19 @@ public final class ReadOnlyLog implements Closeable {
     copied.add(batch);
   }
 
-  /** The first index that is here, or would be. */
+  /** Returns the index at which the log starts, even if it is empty. */
   public long firstIndex() {
     return first;
   }
 
-  /** The last index; one less than the first if there is no entry. */
+  /** Returns the last index, or {@code firstIndex() - 1} if the log is empty. */
   public long lastIndex() {
     return copied.isEmpty() ? lastProven : copied.get(copied.size() - 1).lastIndex();
   }
 
   /**
-   * Entries from that index on, about as many bytes as are asked for, one at least; none behind the
-   * last.
+   * Reads about {@code maxBytes} of entries, at least one. The result is empty past the end of the
+   * log.
    */
   public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
     if (firstIndex <= lastProven) {

@@ -5,16 +5,16 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much of a log is whole, for an operator's acts on a stopped directory.
+ * The intact prefix of a log, for offline recovery and renewal.
  *
- * @param shape of the blocks before the first damage
- * @param wholeUpTo no index up to this one is faulty (durability D-g); at most the shape's last
+ * @param shape a summary of the blocks before the first corruption
+ * @param wholeUpTo the last trustworthy index (durability D-g); at most the shape's last index
  * @param lastSeen the highest index that the log is known to have held
- * @param commit the commit index that the last of these blocks names
- * @param highestTerm of any entry, also of one that was overwritten or torn
- * @param damage in words; {@code null} if there is none
- * @param wholeIn the file of the last of these blocks; {@code null} if there is none
- * @param wholeBytes where that block ends in it
+ * @param commit the commit index recorded in the last intact block
+ * @param highestTerm the highest term of any entry, including overwritten and torn ones
+ * @param damage a description of the corruption, or {@code null} if there is none
+ * @param wholeIn the file with the last intact block, or {@code null} if there is none
+ * @param wholeBytes the offset at which that block ends
  */
 public record RecoverableLog(
     LogShape shape,

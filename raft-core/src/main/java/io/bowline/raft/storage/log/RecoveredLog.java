@@ -3,9 +3,9 @@ package io.bowline.raft.storage.log;
 import java.util.List;
 
 /**
- * A log that was read back or just made, durable as a whole, and its open end.
+ * The indexes and writer of a recovered or new log, all of which is durable.
  *
- * @param sealed the segments before the open one, oldest first
+ * @param sealed the segments before the active one, oldest first
  */
 record RecoveredLog(
     TermAndMembershipIndex outline,

@@ -13,8 +13,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a log back and decides which part of it is believed (durability D-a to D-h). Changes
- * nothing; damage and fencing refuse to start. {@link LogReopener} goes on with the rest.
+ * The read-only phase of crash recovery: scans all segments and decides which entries are valid
+ * (durability D-a to D-h).
+ *
+ * <p>A block is <i>proven</i> if a later header, a footer or the ballot file records it as durable.
+ * An invalid proven block is corruption and prevents startup. An invalid unproven block is a torn
+ * tail and is dropped. {@link LogReopener} then performs the writes. Not thread-safe.
  */
 final class RecoveryScan {
   private final Disk disk;
@@ -26,13 +30,13 @@ final class RecoveryScan {
   private final ScannedBlockHeaders seen = new ScannedBlockHeaders();
   private BlockReplayer replay;
 
-  /** Every file so far, whatever is in it. */
+  /** The files scanned so far, valid or not. */
   private final List<Path> read = new ArrayList<>();
 
-  /** Files that a snapshot stands for, and which were not removed yet; oldest first. */
+  /** Files that a snapshot covers but that have not been deleted yet, oldest first. */
   private final List<Path> settled = new ArrayList<>();
 
-  /** No block up to that number is missed: a snapshot stands for them. */
+  /** Blocks up to this number may be missing, because a snapshot covers them. */
   private long settledBlock;
 
   private final List<Segment> segments = new ArrayList<>();
@@ -49,15 +53,7 @@ final class RecoveryScan {
   private @Nullable Segment tail;
   private @Nullable SegmentScan tailScan;
 
-  /**
-   * Of that directory.
-   *
-   * @param durableBlock the highest block number that the ballot proves durable
-   * @param usedBlock no block number up to this one is used again
-   * @param snapshotIndex of the newest snapshot: up to there nothing is missed (durability D-i)
-   * @param namedIndex of the newest one that has a name, whole or not: the log was compacted up to
-   *     there at most (durability F7)
-   */
+  /** Creates a scan; see {@link LogDirectory#read} for the parameters. */
   RecoveryScan(
       Disk disk,
       Path directory,
@@ -78,10 +74,10 @@ final class RecoveryScan {
   }
 
   /**
-   * Reads everything.
+   * Reads and verifies all segments.
    *
-   * @param snapshotTerm of the newest snapshot's last entry
-   * @throws StorageException if not all of it can be believed
+   * @param snapshotTerm the term of the newest snapshot's last entry
+   * @throws StorageException if the log is corrupt or incomplete
    */
   void read(long ballotTerm, long snapshotTerm) throws IOException {
     try {
@@ -100,13 +96,16 @@ final class RecoveryScan {
           LogCorruption.text(damages)
               + "; blocks up to "
               + proven
-              + " are proven durable, so this is damage and not a torn tail; the node does not start"
-              + " and changed nothing. "
+              + " are proven durable, so this is corruption and not an interrupted write."
+              + " The node"
+              + " cannot start; no files were changed. "
               + StorageException.WAYS_OUT);
     }
   }
 
-  /** Reads everything, and says how much of it is whole; such a log is not reopened. */
+  /**
+   * Reads all segments and returns the intact prefix. This scan cannot be used to reopen the log.
+   */
   RecoverableLog survey(long snapshotTerm) throws IOException {
     try {
       scan(snapshotTerm);
@@ -121,7 +120,7 @@ final class RecoveryScan {
     highestTerm = snapshotTerm;
     List<Long> numbers = segmentNumbers();
     if (numbers.isEmpty()) {
-      damages.add(gone(1, "there is no segment, and a bootstrap made one", null));
+      damages.add(gone(1, "there is no segment file, although bootstrap created one", null));
     }
     Iterator<Long> next = numbers.iterator();
     disk.scan(
@@ -147,7 +146,7 @@ final class RecoveryScan {
     try {
       return Long.parseLong(name, 0, 20, 10);
     } catch (NumberFormatException e) {
-      throw refused(directory.resolve(name) + " has a number that no segment has");
+      throw refused(directory.resolve(name) + " has an invalid segment number");
     }
   }
 
@@ -161,7 +160,7 @@ final class RecoveryScan {
     if (header != null && header.number() == number && beginsAnew(number, header)) {
       beginAnew(header);
     } else if (number != tailNumber + 1) {
-      damages.add(gone(tailNumber + 1, "the file is missing, one behind it is here", header));
+      damages.add(gone(tailNumber + 1, "the file is missing, but a later segment exists", header));
     }
     if (header == null) {
       readWithoutHeader(number, scan, last);
@@ -195,8 +194,9 @@ final class RecoveryScan {
   }
 
   /**
-   * durability D-i: whatever is amiss before this file, a snapshot holds it. So it is behind a
-   * compaction, and where the log was dropped because a snapshot of the leader's is ahead of it.
+   * Returns whether the log restarts at this segment because a snapshot covers the gap or
+   * corruption before it (durability D-i). This is normal after compaction or snapshot
+   * installation.
    */
   private boolean beginsAnew(long number, SegmentHeader header) {
     return header.previous().index() > 0
@@ -216,18 +216,22 @@ final class RecoveryScan {
     replay = new BlockReplayer(new TermAndMembershipIndex(header.previous(), 0), before);
   }
 
-  /** durability F4: the last file is then an empty segment, unless a block in it says otherwise. */
+  /**
+   * A last file without a valid header counts as empty, unless a block in it proves that data was
+   * durable (durability F4).
+   */
   private void readWithoutHeader(long number, SegmentScan scan, boolean last) throws IOException {
     scan.scanWithoutHeader(replay.appliedNumber());
     if (!last) {
-      damages.add(gone(number, "its header is unreadable, and it is sealed", null));
+      damages.add(gone(number, "the segment is sealed, but its header is unreadable", null));
     }
   }
 
   private LogCorruption gone(long number, String why, @Nullable SegmentHeader next) {
     Path path = segment(number);
     long first =
-        lastHeader == null ? 1 : lastHeader.commit() + 1; // durability D-g: what overwrote is gone
+        // lost blocks may have overwritten entries (durability D-g)
+        lastHeader == null ? 1 : lastHeader.commit() + 1;
     long last = next == null ? LogCorruption.OPEN_END : next.first() - 1;
     return new LogCorruption.SpoiltSegment(path, first, last, why);
   }
@@ -242,17 +246,20 @@ final class RecoveryScan {
     }
   }
 
-  /** durability D-a: a sealed segment is whole up to what its footer names, or damaged. */
+  /**
+   * A sealed segment must be intact up to the last block that its footer names (durability D-a).
+   */
   private void closeSealed(Segment segment, SegmentScan scan) throws StorageException {
     SegmentFooter footer = scan.footer();
     if (footer == null) {
       damages.addAll(scan.damages());
       damages.add(
-          gone(segment.header().number(), "it is sealed, but no footer of it is readable", null));
+          gone(
+              segment.header().number(), "the segment is sealed, but no footer is readable", null));
       return;
     }
     for (LogCorruption damage : scan.damages()) {
-      if (damage.firstBlock() <= footer.lastBlock()) { // behind it recovery left a torn tail
+      if (damage.firstBlock() <= footer.lastBlock()) { // later blocks are an old torn tail
         damages.add(damage);
       }
     }
@@ -282,7 +289,10 @@ final class RecoveryScan {
     }
   }
 
-  /** V and W are known: torn tail (durability D-b) or damage (durability D-a)? */
+  /**
+   * Classifies an invalid tail: corruption if it was proven durable (durability D-a), otherwise a
+   * torn write (durability D-b).
+   */
   private void decide() throws IOException {
     SegmentScan scan = tailScan;
     long whole = Math.max(settledBlock, replay.lastNumber());
@@ -310,8 +320,8 @@ final class RecoveryScan {
   }
 
   /**
-   * durability O2: no entry is on disk with a term above the ballot's, so a newer ballot was lost
-   * (durability D-d).
+   * A term is durable before any entry of that term (durability O2), so a higher entry term means
+   * that the latest term and vote were lost (durability D-d).
    */
   private void requireNoTermAbove(long ballotTerm) throws StorageException {
     if (highestTerm > ballotTerm) {
@@ -319,9 +329,9 @@ final class RecoveryScan {
           directory
               + " holds an entry of term "
               + highestTerm
-              + ", but the ballot's term is "
+              + ", but the stored term is "
               + ballotTerm
-              + ": a newer ballot was lost, so the node is fenced and does not start");
+              + ": the latest term and vote were lost, so the node is fenced and cannot start");
     }
   }
 
@@ -329,17 +339,17 @@ final class RecoveryScan {
     return replay;
   }
 
-  /** Whether there is any, proven or not. */
+  /** Returns whether any entry was found, proven durable or not. */
   boolean hasEntries() {
     return replay.outline().last().index() > 0 || highestTerm > 0;
   }
 
-  /** All segments with a valid header that count, oldest first. */
+  /** Returns the segments that make up the log, oldest first. */
   List<Segment> segments() {
     return segments;
   }
 
-  /** Files that nobody needs any more, oldest first. */
+  /** Returns the files that a snapshot has made obsolete, oldest first. */
   List<Path> settled() {
     return settled;
   }
@@ -349,22 +359,22 @@ final class RecoveryScan {
     return tailNumber;
   }
 
-  /** The last file, if its header is valid and a block in it counts: it has to be sealed. */
+  /** Returns the last segment if it contains a proven block and must be sealed, or null. */
   @Nullable Segment tailToSeal() {
     return replay.isIn(tail) ? tail : null;
   }
 
-  /** Where the last file's intact blocks end: the place of its footer. */
+  /** Returns the offset after the last file's intact blocks, where its footer belongs. */
   long tailEnd() {
     return tailScan == null ? 0 : tailScan.end();
   }
 
-  /** No block number up to this one is used again (durability F3). */
+  /** Returns the highest block number seen. Block numbers are never reused (durability F3). */
   long highestNumber() {
     return highestNumber;
   }
 
-  /** What was found, for the operator. */
+  /** Returns the recovery findings for the operator. */
   RecoveryReport report() {
     List<String> findings = new ArrayList<>();
     String name = "log/" + NextSegmentPreparer.name(tailNumber, NextSegmentPreparer.LOG);
@@ -382,7 +392,7 @@ final class RecoveryScan {
           name
               + ": "
               + replay.pending().size()
-              + " blocks that nothing proved durable were copied into a new segment");
+              + " blocks not known to be durable were copied into a new segment");
     }
     return new RecoveryReport(
         segments.size(), blocks, replay.outline().last().index(), bytes, tornBytes, findings);

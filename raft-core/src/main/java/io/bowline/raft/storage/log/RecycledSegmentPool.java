@@ -11,13 +11,13 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Log files that are no longer part of the log and are kept to be written again: the file system
- * has placed their blocks already, so that a force costs less there than in a new file, and it has
- * none to free. Their old blocks are of another epoch and count for nothing (durability F2). A
- * start removes what an earlier process kept. Safe from any thread.
+ * Keeps compacted segment files for reuse. Their disk blocks are already allocated, so fsync is
+ * cheaper than in a new file, and the file system need not free them. Old log blocks in a reused
+ * file have another epoch and are ignored (durability F2). Startup deletes leftover files.
+ * Thread-safe.
  */
 final class RecycledSegmentPool {
-  /** About as many as one compaction frees by default. */
+  /** About the number of segments that one compaction frees with default settings. */
   private static final int MOST = 4;
 
   private static final GuardedLogger LOG = GuardedLogger.of(RecycledSegmentPool.class);
@@ -35,8 +35,8 @@ final class RecycledSegmentPool {
   }
 
   /**
-   * Takes a file out of the log, durably: before that nobody may write into it. It may be asked
-   * again for a file with which it failed, unless the fsync failed. One thread at a time.
+   * Durably removes a segment from the log, which must happen before the file is reused. May be
+   * retried after a failure, unless the fsync failed. Must not be called concurrently.
    */
   void retire(Segment gone) throws IOException {
     if (poison.isSet()) {
@@ -71,14 +71,14 @@ final class RecycledSegmentPool {
     }
   }
 
-  /** One of them, for the caller alone; null if there is none. */
+  /** Removes and returns a pooled file, or returns null if the pool is empty. */
   @Nullable Path take() {
     synchronized (files) {
       return files.poll();
     }
   }
 
-  /** Gives their room back to the disk. */
+  /** Deletes the pooled files to free disk space. */
   void remove() {
     try {
       for (Path next = take(); next != null; next = take()) {
@@ -87,7 +87,7 @@ final class RecycledSegmentPool {
     } catch (IOException e) {
       LOG.warn(
           e,
-          "a log file that is not needed cannot be removed: the next start does it",
+          "cannot delete an unused log file; it will be deleted at the next start",
           "directory",
           directory);
     }

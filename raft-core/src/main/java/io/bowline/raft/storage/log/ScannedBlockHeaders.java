@@ -4,9 +4,9 @@ import io.bowline.raft.model.LogShape;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Notes the valid block headers of a log, those behind a damage too. */
+/** Collects facts from all valid block headers, including those after a corrupt region. */
 final class ScannedBlockHeaders {
-  /** One for each conflict with a leader that the log still holds. */
+  /** The overwrite blocks still in the log, one per conflict with a leader. */
   private final List<BlockHeader> overwrites = new ArrayList<>();
 
   private long highestIndex;
@@ -18,7 +18,7 @@ final class ScannedBlockHeaders {
     }
   }
 
-  /** Of a log of which all blocks before the first damage were replayed. */
+  /** Computes the intact prefix. All blocks before the first corruption must have been replayed. */
   RecoverableLog remains(BlockReplayer replay, List<LogCorruption> damages, long highestTerm) {
     LogShape shape = replay.outline().shape();
     IntactBlock last = replay.applied();
@@ -27,8 +27,7 @@ final class ScannedBlockHeaders {
     for (LogCorruption damage : damages) {
       wholeUpTo = Math.min(wholeUpTo, damage.firstIndex() - 1);
     }
-    for (BlockHeader block :
-        overwrites) { // what it has replaced must not come back (durability F6)
+    for (BlockHeader block : overwrites) { // overwritten entries must not reappear (durability F6)
       if (!damages.isEmpty() && block.number() > replay.appliedNumber()) {
         wholeUpTo = Math.min(wholeUpTo, block.first() - 1);
       }

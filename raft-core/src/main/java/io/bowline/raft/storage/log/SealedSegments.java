@@ -11,10 +11,9 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log files before the open one, and how they go. The log stage decides which of them are no
- * longer part of the log; the background removes them, for that takes the file system a while and
- * nobody waits for it. They go one by one and oldest first, each durably before the next: whatever
- * a crash leaves is without a gap.
+ * Tracks and compacts the segments before the active one. The log stage decides which segments to
+ * drop, and a background task removes them because that is slow. Files are removed oldest first,
+ * each durably before the next, so a crash never leaves a gap.
  */
 final class SealedSegments {
   private static final GuardedLogger LOG = GuardedLogger.of(SealedSegments.class);
@@ -24,13 +23,13 @@ final class SealedSegments {
   private final SparseLogIndex index;
   private final SegmentFileCache files;
 
-  /** Oldest first; the log stage's. */
+  /** Retained segments, oldest first. Owned by the log stage. */
   private final ArrayDeque<Segment> kept;
 
   private final Queue<Segment> leaving = new ConcurrentLinkedQueue<>();
-  private volatile long addedBytes; // the log stage writes it
-  private volatile long removedBytes; // whoever removes one writes it
-  private boolean closed; // guarded by this, as every removal is
+  private volatile long addedBytes; // written by the log stage
+  private volatile long removedBytes; // written while holding this
+  private boolean closed; // guarded by this
 
   SealedSegments(
       List<Segment> found,
@@ -46,7 +45,7 @@ final class SealedSegments {
     addedBytes = found.stream().mapToLong(Segment::bytes).sum();
   }
 
-  /** What they take on the disk, those that are being removed among them; any thread. */
+  /** Returns the size on disk, including segments that await removal. Callable from any thread. */
   long bytes() {
     return addedBytes - removedBytes;
   }
@@ -57,17 +56,18 @@ final class SealedSegments {
     addedBytes = sum;
   }
 
-  /** Null if there is none. */
+  /** Returns the oldest retained segment, or null. */
   @Nullable Segment oldest() {
     return kept.peekFirst();
   }
 
   /**
-   * Gives up the oldest ones as long as all their entries are at or below that index. One goes only
-   * when the one behind it proves by its header that it is not missed (durability D-i).
+   * Drops the oldest segments whose entries are all at or below {@code upTo}. A segment is dropped
+   * only if its successor's header is durable, because recovery reads the start of the log from it
+   * (durability D-i).
    *
-   * @param open the file that is written
-   * @param isProven whether a block in it is durable
+   * @param open the active segment
+   * @param isProven whether the active segment contains a durable block
    */
   void compact(long upTo, Segment open, boolean isProven) {
     while (!kept.isEmpty()) {
@@ -87,17 +87,17 @@ final class SealedSegments {
     leaving.add(gone);
   }
 
-  /** All of them go, and have gone when this returns. */
+  /** Removes all sealed segments before returning. */
   void removeAll() throws IOException {
     while (!kept.isEmpty()) {
       giveUpOldest();
     }
     while (removeOne()) {
-      // the next one
+      // Repeat until none is left.
     }
   }
 
-  /** A task for each file, so that others of the background have their turn between two. */
+  /** Submits one task per file, so that other background tasks can run in between. */
   private void removeInBackground() {
     if (leaving.isEmpty()) {
       return;
@@ -112,17 +112,20 @@ final class SealedSegments {
             } catch (IOException e) {
               LOG.warn(
                   e,
-                  "an old log file cannot be removed: it is tried again",
+                  "cannot remove a compacted log file; will retry",
                   "directory",
                   spares.directory());
             }
           });
     } catch (RejectedExecutionException e) {
-      LOG.debug("the host is closing: old log files go after the next start");
+      LOG.debug("the host is closing; compacted log files will be removed after the next start");
     }
   }
 
-  /** Returns whether there may be more of them. One that is not removed durably is tried again. */
+  /**
+   * Removes one queued segment; returns false if there is nothing to do. After a failure it stays
+   * queued.
+   */
   private synchronized boolean removeOne() throws IOException {
     Segment gone = leaving.peek();
     if (gone == null || closed) {
@@ -135,7 +138,7 @@ final class SealedSegments {
     return true;
   }
 
-  /** Nothing is removed from now on: the directory may be another's. */
+  /** Stops removing files, because another process may take over the directory. */
   synchronized void close() {
     closed = true;
   }

@@ -21,7 +21,7 @@ final class Segment {
     return header;
   }
 
-  /** Of the file, once nothing is added to it. */
+  /** Returns the file size. Set only once the segment is sealed. */
   long bytes() {
     return bytes;
   }
@@ -30,7 +30,7 @@ final class Segment {
     bytes = fileBytes;
   }
 
-  /** The next place at or behind that offset where a block may begin. */
+  /** Rounds an offset up to the next block boundary. */
   static long align(long offset, int alignment) {
     return (offset + alignment - 1) & -alignment;
   }
@@ -39,7 +39,6 @@ final class Segment {
     return align(offset, header.alignment());
   }
 
-  /** Where its first block begins. */
   long begin() {
     return header.alignment();
   }

@@ -12,16 +12,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Log files that are open to be read: those that were read last, few of them however long the log
- * is. Nobody meets a file that was closed meanwhile: it is closed when its last reader has left.
- * What a reader's thread may do to a channel (an interrupt closes it) never harms the log writer,
- * who has a channel of its own. Safe from any thread.
+ * An LRU cache of segment files open for reading, which bounds the number of file descriptors.
+ * Files are reference-counted and never closed during a read. The log writer has its own channel,
+ * so interrupting a reader cannot affect it. Thread-safe.
  */
 final class SegmentFileCache {
-  /** So many, and one for each thread beyond it that reads at the same time. */
+  /** The limit is exceeded only while all cached files are being read. */
   static final int MOST = 16;
 
-  /** Each attempt but the last costs the interrupting thread one interrupt. */
+  /** The number of consecutive interrupted reads without progress after which a read fails. */
   private static final int ATTEMPTS = 100;
 
   private static final int LEAST_PIECE = 4 << 10;
@@ -47,9 +46,8 @@ final class SegmentFileCache {
   }
 
   /**
-   * Fills the buffer from that position of that file on, or as far as the file goes. An interrupt
-   * in the middle closes the channel: another one serves as well and goes on where the buffer is,
-   * in shorter pieces, so that one fits between two interrupts.
+   * Reads until the buffer is full or the file ends. If an interrupt closes the channel, reopens
+   * the file and continues with smaller reads, which are more likely to finish between interrupts.
    */
   void read(Path path, ByteBuffer target, long position) throws IOException {
     int start = target.position();
@@ -63,7 +61,7 @@ final class SegmentFileCache {
         target.limit(Math.min(end, from + piece));
         used.file.read(target, position + from - start);
         if (target.hasRemaining()) {
-          break; // the file ends here
+          break; // end of file
         }
         inVain = 0;
       } catch (ClosedChannelException e) {
@@ -117,7 +115,7 @@ final class SegmentFileCache {
     }
   }
 
-  /** The file goes: a reader that has it reads to the end, and then it is closed. */
+  /** Evicts a file, and closes it once its current readers have finished. */
   synchronized void forget(Path path) throws IOException {
     Open gone = open.remove(path);
     if (gone != null) {
@@ -128,7 +126,7 @@ final class SegmentFileCache {
     }
   }
 
-  /** Files that are being read now are closed by their readers. */
+  /** Closes idle files. A file in use is closed by its last reader. */
   synchronized void close() throws IOException {
     closed = true;
     for (Open each : open.values()) {

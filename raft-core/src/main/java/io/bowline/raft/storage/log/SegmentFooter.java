@@ -7,16 +7,17 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a sealed segment, durable before its successor gets its name (durability F4).
+ * The record that seals a segment. It is durable before the next segment is renamed into place
+ * (durability F4).
  *
- * @param offset where it stands in its file
- * @param lastBlock the number of the segment's last block; blocks above it that stand before the
- *     footer were copied into the next segment (durability D-h) and are void; one less than the
- *     segment's first block number if it has none
- * @param last the last entry of the log when it was sealed
- * @param blocks how many blocks
- * @param entries how many entries they hold
- * @param headersCrc CRC32C of the run of their headers
+ * @param offset the footer's offset in its file
+ * @param lastBlock the number of the last valid block, or the first block number minus one if there
+ *     is none. Later blocks in the file were copied to the next segment and are ignored (durability
+ *     D-h)
+ * @param last the log's last entry when the segment was sealed
+ * @param blocks the number of blocks
+ * @param entries the number of entries in those blocks
+ * @param headersCrc CRC32C of the concatenated block headers
  */
 record SegmentFooter(
     long epoch,
@@ -46,7 +47,10 @@ record SegmentFooter(
     }
   }
 
-  /** The footer at {@code at} if one is intact and knows its offset; {@code null} otherwise. */
+  /**
+   * Decodes the footer at {@code at}; returns {@code null} if it is corrupt or was written for
+   * another offset.
+   */
   static @Nullable SegmentFooter decode(ByteBuffer in, int at, long offset, CRC32C crc) {
     if (in.limit() - at < CRC + 4
         || in.getInt(at) != MAGIC

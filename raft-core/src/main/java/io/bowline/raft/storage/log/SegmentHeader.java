@@ -15,12 +15,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The first 512 bytes of a log file (durability F1).
  *
- * @param number of the segment, as in its name
- * @param alignment a block begins at a multiple of it; the first one at it
- * @param epoch drawn when the segment was made: tells its blocks from those of an earlier use
- * @param firstBlock the number of its first block; where numbers jump this says so (durability F3)
- * @param first the next index when it was begun
- * @param previous the last entry when it was begun
+ * @param number the segment number, as in the file name
+ * @param alignment the block alignment in bytes, and the offset of the first block
+ * @param epoch a random value that distinguishes this segment's blocks from stale ones in a reused
+ *     file
+ * @param firstBlock the number of the first block; numbers may skip between segments (durability
+ *     F3)
+ * @param first the log's next index when the segment was created
+ * @param previous the log's last entry when the segment was created
  */
 record SegmentHeader(
     ClusterId cluster,
@@ -44,7 +46,7 @@ record SegmentHeader(
   private static final int IDS = 80;
   private static final int CRC = BYTES - 4;
 
-  /** Of the segment behind this one. */
+  /** Returns the header for the next segment. */
   SegmentHeader successor(long newEpoch, long block, long index, EntryId last) {
     return new SegmentHeader(
         cluster, group, node, incarnation, number + 1, alignment, newEpoch, block, index, last);
@@ -62,7 +64,7 @@ record SegmentHeader(
     return out.position(0);
   }
 
-  /** Reads the header at the buffer's begin; {@code null} if none is intact there. */
+  /** Decodes the header at the start of the buffer; returns {@code null} if it is corrupt. */
   static @Nullable SegmentHeader decode(ByteBuffer in) throws StorageException {
     if (in.limit() < BYTES
         || in.getLong(0) != MAGIC
@@ -75,7 +77,7 @@ record SegmentHeader(
     for (int field : NUMBERS) {
       if (!Fields.isSane(in.getLong(field))) {
         throw new StorageException(
-            "its header says " + in.getLong(field) + " at byte " + field + ", which cannot be");
+            "segment header value " + in.getLong(field) + " at byte " + field + " is out of range");
       }
     }
     return new SegmentHeader(

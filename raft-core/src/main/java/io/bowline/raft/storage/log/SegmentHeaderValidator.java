@@ -7,12 +7,9 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import java.nio.file.Path;
 
-/**
- * Checks that the header of a segment fits the place where it was found; a file with another header
- * is refused.
- */
+/** Checks that a segment header matches its file name, its directory and the preceding segment. */
 record SegmentHeaderValidator(Path path, SegmentHeader header) {
-  /** Files of another owner, or under another's name, are refused, with names. */
+  /** Rejects a segment that was renamed or belongs to another replica. */
   void requireOwn(long number, Identity identity) throws StorageException {
     if (header.number() != number) {
       throw refused(
@@ -25,16 +22,16 @@ record SegmentHeaderValidator(Path path, SegmentHeader header) {
     if (!identity.owns(header.incarnation())) {
       throw refused(
           path
-              + " is of incarnation "
+              + " belongs to incarnation "
               + header.incarnation()
-              + ", which the identity does not list");
+              + ", which the identity file does not list");
     }
     if (!StorageOptions.isAlignment(header.alignment())) {
-      throw refused(path + ": block alignment " + header.alignment() + " is not known");
+      throw refused(path + ": unsupported block alignment " + header.alignment());
     }
   }
 
-  /** It goes on where the log before it ends. */
+  /** Requires the segment to start where the preceding log ends. */
   void requireChain(BlockReplayer before) throws StorageException {
     TermAndMembershipIndex outline = before.outline();
     if (!header.previous().equals(outline.last())

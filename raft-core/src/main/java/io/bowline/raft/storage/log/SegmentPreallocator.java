@@ -7,19 +7,26 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Zeros written into a log file ahead of its blocks (durability F4), so that a force finds blocks
- * that the file system has already placed: an append then costs half. The writer writes below
- * {@link #reached} only, the background task above it only; neither forces here: only the log
- * writer takes an error of the open file (durability D-e).
+ * Preallocates a segment by writing zeros ahead of the log (durability F4). An fsync then needs no
+ * block allocation, which halves the cost of an append.
+ *
+ * <p>Thread-safe. Entries are written only below {@link #reached}, and zeros only above it. This
+ * class never fsyncs, because the kernel reports a write-back error only once and the log writer
+ * must see it (durability D-e).
  */
 final class SegmentPreallocator {
-  /** The first step; each is twice the one before. */
+  /** The initial preallocation step in bytes. Each later step doubles. */
   static final long FIRST_STEP = 64 << 10;
 
-  /** The next force takes a step along: a long one would make that force a slow one. */
+  /**
+   * The maximum step. The next fsync also flushes the zeros, so a larger step would delay an
+   * append.
+   */
   private static final long LAST_STEP = 256 << 10;
 
-  /** Left to others when a large write asks for room: what they write is not foreseen. */
+  /**
+   * Free space that a large write must leave, because other writers may use the disk concurrently.
+   */
   private static final long SPARE_ROOM = 16 << 20;
 
   private static final int CHUNK = 64 << 10;
@@ -32,10 +39,13 @@ final class SegmentPreallocator {
   private volatile boolean closed;
   private volatile long step;
 
-  /** Where {@link #reached} was put without zeros, until they are used; the writer's. */
+  /**
+   * The end of space reserved without zeros for the current large write, or 0. Owned by the log
+   * writer.
+   */
   private long granted;
 
-  /** Of a file that has been written up to {@code reached}. */
+  /** Creates a preallocator for a file that is already written up to {@code reached}. */
   SegmentPreallocator(DiskFile file, long reached, long step) {
     this.file = file;
     this.unit = file.writeUnit();
@@ -43,22 +53,22 @@ final class SegmentPreallocator {
     this.step = step;
   }
 
-  /** Below this the file has been written. */
+  /** Returns the offset below which the log may write. */
   long reached() {
     return reached;
   }
 
-  /** The length of the newest step. */
+  /** Returns the size of the latest preallocation step in bytes. */
   long step() {
     return step;
   }
 
-  /** Whether the background should write more zeros, the next block being written at that place. */
+  /** Returns whether less than half a step is preallocated after {@code position}. */
   boolean isShort(long position) {
     return reached - position < step / 2;
   }
 
-  /** Takes the next, longer step, but not beyond {@code limit}. */
+  /** Preallocates one more step, but not beyond {@code limit}. */
   void takeStep(long limit) throws IOException {
     long next = Math.min(2 * step, LAST_STEP);
     reach(Math.min(reached + next, Math.max(limit, reached)));
@@ -66,8 +76,8 @@ final class SegmentPreallocator {
   }
 
   /**
-   * Makes sure of room for a large write that ends there: by the file system's word if a write
-   * beyond the file's end is as good there, else by zeros.
+   * Reserves space for a large write up to {@code end}. If the file can be extended cheaply, only
+   * checks free space; otherwise writes zeros.
    */
   void reachForLarge(long end) throws IOException {
     long room = reached < end ? file.roomToGrow() : -1;
@@ -75,7 +85,7 @@ final class SegmentPreallocator {
       reach(end);
       return;
     }
-    lock.lock(); // the background goes on above it
+    lock.lock(); // the background task continues above the reservation
     try {
       long lacking = wholeUnits(end) - reached;
       if (lacking > 0 && room < lacking + SPARE_ROOM) {
@@ -89,7 +99,7 @@ final class SegmentPreallocator {
     }
   }
 
-  /** The large write has been done and ended there: what it did not fill has no zeros yet. */
+  /** Releases the reserved space after {@code end}, which the large write left unwritten. */
   void used(long end) {
     if (granted == 0) {
       return;
@@ -109,11 +119,13 @@ final class SegmentPreallocator {
     return end + unit - 1 & -unit;
   }
 
-  /** Writes zeros up to {@code least}; an error is no failed write of an entry (durability D-e). */
+  /**
+   * Writes zeros up to at least the given offset. A failure here affects no entry (durability D-e).
+   */
   void reach(long least) throws IOException {
     long end = wholeUnits(least);
     while (reached < end && !closed) {
-      lock.lock(); // by chunk: a thread that waits here waits for one write
+      lock.lock(); // per chunk, so another thread waits for one write at most
       try {
         long from = reached;
         if (from < end && !closed) {
@@ -127,7 +139,7 @@ final class SegmentPreallocator {
     }
   }
 
-  /** Nothing is written any more. */
+  /** Stops all further preallocation. */
   void close() {
     lock.lock();
     try {

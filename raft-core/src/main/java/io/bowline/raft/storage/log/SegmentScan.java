@@ -11,9 +11,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one segment front to back. Hands on the blocks that stand before the first invalid byte;
- * behind it a scan that resynchronises at each multiple of the alignment collects evidence
- * (durability F3) and what is lost. Decides nothing and changes nothing.
+ * Reads one segment sequentially and delivers the blocks before the first invalid byte. After that,
+ * it probes every aligned offset for headers, to learn which blocks were durable (durability F3)
+ * and which are lost. It writes nothing; {@link RecoveryScan} interprets the result.
  */
 final class SegmentScan {
   private final Path path;
@@ -33,10 +33,12 @@ final class SegmentScan {
   private long blocks;
   private long entries;
 
-  /** Whether something of an earlier use of the file was seen: behind its end are no zeros then. */
+  /**
+   * Whether stale data shows that the file was recycled, so that its unused part need not be zero.
+   */
   private boolean isUsedAgain;
 
-  /** Takes the intact blocks, front to back. */
+  /** Receives the intact blocks in order. */
   interface Sink {
     void accept(IntactBlock block) throws StorageException;
   }
@@ -93,15 +95,15 @@ final class SegmentScan {
         offset = Segment.align(block.end(), header.alignment());
         end = damages.isEmpty() ? offset : end;
       } else {
-        offset += header.alignment(); // its lengths say nothing: look everywhere
+        offset += header.alignment(); // the length is unreliable, so probe every offset
       }
     }
     collectEvidence(offset, header);
   }
 
   /**
-   * Behind a footer only numbers are of interest: of a torn tail that recovery cut off (durability
-   * F3).
+   * Collects block numbers from an old torn tail after the footer, so they are not reused
+   * (durability F3).
    */
   private void collectEvidence(long from, SegmentHeader header) throws IOException {
     for (long offset = from; offset < window.size(); offset += header.alignment()) {
@@ -109,7 +111,7 @@ final class SegmentScan {
     }
   }
 
-  /** Collects evidence only, of a file whose header is not valid (durability F4). */
+  /** Collects block numbers and terms from a file without a valid header (durability F4). */
   void scanWithoutHeader(long numbersAbove) throws IOException {
     for (long offset = 0; offset < window.size(); offset += SegmentHeader.BYTES) {
       BlockHeader block = window.load(offset, BlockHeader.HEADER_BYTES) ? decode(offset) : null;
@@ -154,7 +156,9 @@ final class SegmentScan {
     }
   }
 
-  /** A valid header is evidence of what it says was durable, whatever stands behind it. */
+  /**
+   * Records a valid header. It proves earlier blocks durable even if its own frames are corrupt.
+   */
   private void note(BlockHeader block) {
     seen.note(block);
     highestNumber = Math.max(highestNumber, block.number());
@@ -172,7 +176,7 @@ final class SegmentScan {
         FaultyIndexRanges.last(next));
   }
 
-  /** Verifies a block's frames; hands the block on if nothing before it was amiss either. */
+  /** Verifies a block's frames, and delivers the block if no corruption has been found so far. */
   private boolean readFrames(BlockHeader block, Sink sink) throws IOException {
     if (!window.load(block.offset(), (long) BlockHeader.HEADER_BYTES + block.byteLength())) {
       damages.add(
@@ -181,7 +185,7 @@ final class SegmentScan {
               block.number(),
               block.first(),
               block.last().index(),
-              "the file ends at byte " + window.size() + ", before its entries do"));
+              "the file ends at byte " + window.size() + ", in the middle of the block"));
       return false;
     }
     FrameVerifier frames = new FrameVerifier(path, block, run, crc, decodeMemberships);
@@ -197,9 +201,7 @@ final class SegmentScan {
     return frames.spoilt().isEmpty();
   }
 
-  /**
-   * What is wrong, front to back; the torn tail of an open segment looks so too (durability D-b).
-   */
+  /** Returns the invalid regions in file order, including any torn tail (durability D-b). */
   List<LogCorruption> damages() {
     return damages;
   }
@@ -213,12 +215,12 @@ final class SegmentScan {
     return before;
   }
 
-  /** No number above it was seen (durability F3). */
+  /** Returns the highest block number seen (durability F3). */
   long highestNumber() {
     return highestNumber;
   }
 
-  /** The highest number that this file proves durable: it counts in W. */
+  /** Returns the highest block number that this file records as durable. */
   long provenBlock() {
     return provenBlock;
   }
@@ -227,7 +229,7 @@ final class SegmentScan {
     return highestTerm;
   }
 
-  /** Where the last block before the first invalid byte ends. */
+  /** Returns the offset at which the intact prefix of the file ends. */
   long end() {
     return end;
   }
@@ -241,8 +243,7 @@ final class SegmentScan {
   }
 
   /**
-   * Bytes from {@link #end} on that are not a clean end: zeros, or what an earlier use of the file
-   * left.
+   * Returns the size of the torn data after {@link #end}, excluding zeros and stale recycled data.
    */
   long bytesBehindEnd() throws IOException {
     if (isUsedAgain) {

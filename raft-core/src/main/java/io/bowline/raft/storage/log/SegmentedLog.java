@@ -22,10 +22,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log as it is written: all entries that wait become one block with one force, a group commit.
- * A full segment is followed by a new one, whose room was prepared in the background: so a write
- * seldom waits for the file system. The cost is disk space that is taken ahead. The log stage
- * writes, one group at a time; {@link #read} may run beside it.
+ * The open write-ahead log of one group. Each append is a group commit: all its entries share one
+ * fsync. File space and the next segment are preallocated in the background, so a write rarely
+ * waits for allocation, at the cost of some extra disk space.
+ *
+ * <p>The log stage performs one write at a time. {@link #read} may run concurrently.
  */
 public final class SegmentedLog {
 
@@ -53,12 +54,12 @@ public final class SegmentedLog {
 
   private volatile long openBytes;
 
-  /** A write into the page cache, before a force. */
+  /** A write that the caller follows with an fsync. */
   private interface Write {
     void run() throws IOException;
   }
 
-  /** A write that waits for room. */
+  /** A write that is waiting for disk space. */
   private record Held(Runnable again, Completion done) {}
 
   SegmentedLog(
@@ -88,7 +89,7 @@ public final class SegmentedLog {
     openBytes = writer.position();
   }
 
-  /** What it takes on the disk, but for the room ahead; any thread. */
+  /** Returns the size on disk, excluding preallocated space. Callable from any thread. */
   public long bytes() {
     return sealed.bytes() + openBytes;
   }
@@ -99,12 +100,12 @@ public final class SegmentedLog {
     openBytes = 0;
   }
 
-  /** Whom to tell when there is no room for more entries, and when there is some again. */
+  /** Sets the listener for the start and end of a disk space shortage. */
   public void onRoom(RoomListener listener) {
     room.listen(listener);
   }
 
-  /** One group commit. */
+  /** Writes and fsyncs the batches as one group commit. */
   public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
     if (poison.refuses(done)) {
       return;
@@ -112,7 +113,7 @@ public final class SegmentedLog {
     try {
       rules.require(batches);
     } catch (StorageException e) {
-      done.completed(poison.by(e)); // what it would follow cannot be read
+      done.completed(poison.by(e)); // the preceding entry is unreadable
       return;
     }
     writer.noteCommit(commitIndex);
@@ -121,7 +122,9 @@ public final class SegmentedLog {
     begin(bytes, () -> writer.write(batches), done);
   }
 
-  /** A sync block if the newest block is not proven durable by any other yet (durability D-c). */
+  /**
+   * Writes a sync block, unless the last entries are already recorded as durable (durability D-c).
+   */
   public void idle(Completion done) {
     if (poison.refuses(done)) {
       return;
@@ -135,7 +138,7 @@ public final class SegmentedLog {
 
   private void begin(long bytes, Write write, Completion done) {
     if (poison.refuses(done)) {
-      return; // also what waited for room meanwhile
+      return; // the log may have failed while this write waited for space
     }
     try {
       long end = writer.position() + bytes + SegmentFooter.BYTES;
@@ -152,13 +155,13 @@ public final class SegmentedLog {
             });
         return;
       }
-      makeRoom(end); // the footer's place too: sealing must not lack room
+      makeRoom(end); // includes the footer, so that sealing cannot run out of space
     } catch (IOException e) {
       if (!StorageException.isRetryable(e)) {
         done.completed(poison.by(e));
         return;
       }
-      room.lacks(e); // nothing of the group was written: it waits for seekRoom (durability D-e)
+      room.lacks(e); // nothing was written, so the write can be retried (durability D-e)
       held = new Held(() -> begin(bytes, write, done), done);
       if (closing) {
         waitNoLonger();
@@ -190,7 +193,10 @@ public final class SegmentedLog {
             });
   }
 
-  /** durability F4: the footer is durable before the successor gets its name. */
+  /**
+   * Seals the active segment and starts the next. The footer must be durable before the next file
+   * is renamed into place (durability F4).
+   */
   private void seal(Completion done) {
     try {
       writer.writeFooter();
@@ -231,21 +237,21 @@ public final class SegmentedLog {
     before.close();
   }
 
-  /** The oldest files go as long as all their entries are at or below that index. */
+  /** Removes the oldest segments whose entries are all at or below {@code upTo}. */
   public void compact(long upTo) {
     if (!poison.isSet()) {
       sealed.compact(upTo, writer.segment(), !writer.isEmpty());
     }
   }
 
-  /** The index before the first entry that is here. */
+  /** Returns the index just before the first retained entry. */
   public long beginsBehind() {
     Segment oldest = sealed.oldest();
     SegmentHeader first = (oldest == null ? writer.segment() : oldest).header();
     return Math.max(outline.before().index(), first.previous().index());
   }
 
-  /** Whether that entry is here, or what stands for it is; an overwritten one is another. */
+  /** Returns whether the log contains this index with this term, or has been compacted past it. */
   public boolean holds(EntryId entry) {
     return outline.last().index() >= entry.index()
         && (entry.index() < outline.before().index()
@@ -253,8 +259,8 @@ public final class SegmentedLog {
   }
 
   /**
-   * durability D-i: drops all that is here and begins anew behind that entry, for which a snapshot
-   * stands. The new file has its name before the old ones go, so that each crash leaves one log.
+   * Discards all entries and restarts the log after a snapshot's last entry (durability D-i). The
+   * new segment is durable before the old ones are removed, so any crash leaves a valid log.
    */
   public void beginBehind(EntryId last, long time) throws IOException {
     SegmentHeader before = writer.segment().header();
@@ -288,14 +294,14 @@ public final class SegmentedLog {
     }
   }
 
-  /** Of the next segment, before its first block. */
+  /** Returns how many bytes of the next segment to preallocate initially. */
   private long firstZeros() {
     return groups.areLarge()
         ? SegmentPreallocator.FIRST_STEP
         : Math.min(writer.zeros().step(), segmentBytes);
   }
 
-  /** Lets the background make room before it is needed. */
+  /** Schedules background preallocation if space is running low. */
   private void prepareAhead() {
     SegmentPreallocator zeros = writer.zeros();
     boolean zerosWanted =
@@ -314,7 +320,7 @@ public final class SegmentedLog {
               }
             });
       } catch (RejectedExecutionException e) {
-        preparing.set(false); // the host is closing: the writer prepares what it still needs
+        preparing.set(false); // the host is closing; the writer allocates on demand
       }
     }
   }
@@ -333,12 +339,15 @@ public final class SegmentedLog {
         room.lacks(e);
       } else {
         poison.by(e);
-        room.found(); // nobody waits for room any more: the next write says what happened
+        room.found(); // stop waiting for space; the next write reports the failure
       }
     }
   }
 
-  /** Tries again what found no room; only a whole step that was prepared ends the lack. */
+  /**
+   * Retries a write that lacked space. The shortage ends only when a full preallocation step
+   * succeeds.
+   */
   public void seekRoom() {
     Held waiting = held;
     if (waiting != null) {
@@ -360,32 +369,36 @@ public final class SegmentedLog {
     return reader.read(firstIndex, maxBytes);
   }
 
-  /** What the entries from that index on take in the files, roughly. */
+  /** Estimates the bytes on disk of the entries from index {@code first} on. */
   public long bytesFrom(long first) {
     return index.bytesFrom(first);
   }
 
-  /** The highest block number that is known durable: evidence for a ballot slot. */
+  /** Returns the highest block number known to be durable, for use as a recovery hint. */
   public long durableBlock() {
     return writer.durableBlock();
   }
 
-  /** The commit index as it was told last, never above what is durable. */
+  /** Returns the latest commit index hint, capped at the last durable entry. */
   public long commitIndex() {
     return writer.commit();
   }
 
-  /** What waits for room fails, now and from now on. */
+  /** Makes pending and future writes fail instead of waiting for disk space. */
   public void waitNoLonger() {
     closing = true;
     Held waiting = held;
     if (waiting != null) {
       held = null;
-      waiting.done().completed(poison.by(new StorageException("closed before there was room")));
+      waiting
+          .done()
+          .completed(
+              poison.by(
+                  new StorageException("the storage was closed while waiting for disk space")));
     }
   }
 
-  @SuppressWarnings("try") // what is opened there is only to be closed
+  @SuppressWarnings("try") // the resources are only closed
   public void close() throws IOException {
     waitNoLonger();
     sealed.close();

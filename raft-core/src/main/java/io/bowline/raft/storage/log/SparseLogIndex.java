@@ -4,12 +4,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where entries lie: an anchor for about each 64 KiB of file, so that finding one costs little and
- * knowing all costs half a thousandth of the log. Each anchor stands for the indexes from its own
- * first to the one before the next anchor's first. Safe beside one writer.
+ * Maps entry indexes to file positions, with one anchor per roughly 64 KiB of log. Lookups are
+ * cheap, and the index needs about 0.05% of the log's size in memory. Each anchor covers the
+ * entries up to the next anchor. Safe for one writer and concurrent readers.
  */
 final class SparseLogIndex {
-  /** A new anchor is set when so much file lies behind the last one. */
+  /** The distance in bytes after which a new anchor is added. */
   static final int ANCHOR_BYTES = 64 << 10;
 
   private long[] first = new long[16];
@@ -21,10 +21,10 @@ final class SparseLogIndex {
   private long lastIndex;
 
   /**
-   * A part of one file to be read.
+   * A byte range of one segment.
    *
-   * @param left bytes of frames before the next block header; 0 where a header stands first
-   * @param last entries behind it were overwritten later and are none
+   * @param left bytes of frames before the next block header; 0 if the range starts with a header
+   * @param last the last valid index; later entries in the range have been overwritten
    */
   record Part(Segment segment, long offset, long end, int left, long last) {
     int length() {
@@ -32,7 +32,7 @@ final class SparseLogIndex {
     }
   }
 
-  /** A block was written; {@code frames} walks over its frames if it is long. */
+  /** Indexes a written block. {@code frames} is used only to place anchors inside a long block. */
   synchronized void add(Segment in, BlockHeader block, @Nullable FrameWalk frames) {
     long blockEnd = in.align(block.end());
     if (block.count() == 0) {
@@ -71,7 +71,7 @@ final class SparseLogIndex {
     return at - offset[size - 1] >= ANCHOR_BYTES;
   }
 
-  /** That file goes, the oldest one: what it held is no longer here. */
+  /** Removes the anchors of the given segment, which must be the oldest. */
   synchronized void forget(Segment gone) {
     int from = 0;
     while (from < size && segment[from] == gone) {
@@ -85,7 +85,7 @@ final class SparseLogIndex {
     System.arraycopy(left, from, left, 0, size);
   }
 
-  /** Nothing is here any more: the log begins anew behind that index. */
+  /** Clears the index, for a log that restarts after {@code index}. */
   synchronized void beginBehind(long index) {
     size = 0;
     lastIndex = index;
@@ -112,7 +112,7 @@ final class SparseLogIndex {
     left[size++] = framesLeft;
   }
 
-  /** The bytes of files from that index on; within an anchor entries count as equally large. */
+  /** Estimates the bytes from {@code index} on, assuming equally sized entries within an anchor. */
   synchronized long bytesFrom(long index) {
     long bytes = 0;
     long behind = lastIndex + 1;
@@ -123,7 +123,9 @@ final class SparseLogIndex {
     return bytes;
   }
 
-  /** The parts of files to read for about {@code bytes} of entries from that index on. */
+  /**
+   * Returns the file ranges that hold about {@code bytes} of entries, starting at {@code index}.
+   */
   synchronized Part[] find(long index, long bytes) {
     if (size == 0 || index < first[0] || index > lastIndex) {
       return new Part[0];
@@ -131,7 +133,7 @@ final class SparseLogIndex {
     int from = Arrays.binarySearch(first, 0, size, index);
     from = from < 0 ? -from - 2 : from;
     int to = from;
-    long found = -ANCHOR_BYTES; // the first part may begin so much before the index
+    long found = -ANCHOR_BYTES; // the first range may start this far before the entry
     while (to < size && found < bytes) {
       found += end[to] - offset[to];
       to++;
@@ -149,7 +151,7 @@ final class SparseLogIndex {
     void walk(FrameVisitor visitor);
   }
 
-  /** Sees each frame's index and its offset behind the block's header. */
+  /** Receives each frame's entry index and its offset from the end of the block header. */
   interface FrameVisitor {
     void frame(long index, int at);
   }

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The outline of a log, without its entries: runs of terms, and the membership entries. Follows
- * every append and every overwrite (durability F6). One thread at a time.
+ * An in-memory summary of the log: the index range of each term, and the membership entries.
+ * Updated on every append and overwrite (durability F6). Not thread-safe.
  */
 final class TermAndMembershipIndex {
   private TermRuns terms;
@@ -19,9 +19,9 @@ final class TermAndMembershipIndex {
   private long lastTime;
 
   /**
-   * Of a log that has no entry yet.
+   * Creates the index of an empty log.
    *
-   * @param before stands before the first one: {@link EntryId#ZERO} without a snapshot
+   * @param before the entry before the first one; {@link EntryId#ZERO} without a snapshot
    * @param timeBefore the replicated time of {@code before}
    */
   TermAndMembershipIndex(EntryId before, long timeBefore) {
@@ -30,17 +30,17 @@ final class TermAndMembershipIndex {
     this.lastTime = timeBefore;
   }
 
-  /** What stands before the first entry. */
+  /** Returns the ID of the entry before the first one. */
   EntryId before() {
     return terms.before();
   }
 
-  /** The replicated time of that. */
+  /** Returns the replicated time of the entry before the first one. */
   long timeBefore() {
     return timeBefore;
   }
 
-  /** The last entry, or what stands before the first. */
+  /** Returns the last entry, or {@link #before} if the log is empty. */
   EntryId last() {
     return terms.last();
   }
@@ -50,7 +50,7 @@ final class TermAndMembershipIndex {
     return lastTime;
   }
 
-  /** The term at an index from {@code before} to the last one. */
+  /** Returns the term at an index between {@link #before} and {@link #last}, inclusive. */
   long termAt(long index) {
     if (index < before().index() || index > terms.lastIndex()) {
       throw new IndexOutOfBoundsException("no entry " + index + " in a log that ends at " + last());
@@ -58,12 +58,12 @@ final class TermAndMembershipIndex {
     return terms.termAt(index);
   }
 
-  /** Adds entries; what stood at their first index and behind is dropped. */
+  /** Appends a batch, replacing any entries from its first index on. */
   void append(EntryBatch batch) {
     append(batch.termRuns(), batch.memberships(), batch.lastTime());
   }
 
-  /** The same, of entries that are known by their outline. */
+  /** Appends entries given only their terms, memberships and last time. */
   void append(List<TermRun> more, List<EntryBatch.MembershipAt> moreMemberships, long time) {
     dropFrom(more.get(0).first());
     for (TermRun run : more) {
@@ -74,9 +74,9 @@ final class TermAndMembershipIndex {
   }
 
   /**
-   * Drops all entries: the log begins anew behind that one.
+   * Clears the index, for a log that restarts after {@code entry}.
    *
-   * @param time its replicated time, or 0 if that is not known
+   * @param time the entry's replicated time, or 0 if unknown
    */
   void beginBehind(EntryId entry, long time) {
     terms = new TermRuns(entry);
@@ -93,7 +93,7 @@ final class TermAndMembershipIndex {
     }
   }
 
-  /** An immutable picture, for the core to start from. */
+  /** Returns an immutable copy, used to initialize the Raft core. */
   LogShape shape() {
     return new LogShape(
         terms.before(), List.copyOf(terms.all()), List.copyOf(memberships), lastTime);

@@ -1,8 +1,8 @@
 /**
- * A group's log on disk: segments of blocks of frames (docs/design/formats.md, durability F1 to
- * F6), how they are written, scanned and recovered, and read back. Uses {@code model}, {@code disk}
- * and the words of {@code storage}. One thread writes; reads may run beside it. Begin with {@code
- * LogDirectory}.
+ * Writes, recovers and reads the log of a single group. Segment files contain blocks, and blocks
+ * contain one frame per entry (docs/design/formats.md, durability F1 to F6). Depends on {@code
+ * model}, {@code disk} and {@code storage}. One thread writes; reads may be concurrent. Start with
+ * {@code LogDirectory}.
  */
 @NullMarked
 package io.bowline.raft.storage.log;

@@ -6,9 +6,12 @@ import java.io.IOException;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The segment that is written: makes room in it, and begins the next one. One thread at a time. */
+/**
+ * The segment that the shared log is appending to. Preallocates space and rolls to the next
+ * segment. Guarded by the lock of {@link GroupCommitWriter}.
+ */
 final class ActiveSegment implements Closeable {
-  /** A block of this size costs less behind the file's end than zeros before it would. */
+  /** From this block size on, extending the file is cheaper than preallocating zeros. */
   private static final int LARGE = 64 << 10;
 
   private static final int MOST_AHEAD = 1 << 20;
@@ -22,7 +25,10 @@ final class ActiveSegment implements Closeable {
   private final BlockBuilder staging = new BlockBuilder();
   private Begun open;
 
-  /** Made, and perhaps named by the identity already: nothing more goes into the open one. */
+  /**
+   * The next segment during an unfinished roll. The manifest may already list it, so the current
+   * segment must not be written.
+   */
   private @Nullable Begun next;
 
   private long position;
@@ -50,12 +56,12 @@ final class ActiveSegment implements Closeable {
     return lastBlock;
   }
 
-  /** The place behind the last block; any thread. */
+  /** Returns the log position after the last block. Callable from any thread. */
   long end() {
     return end;
   }
 
-  /** Of all segments; any thread. */
+  /** Returns the total size of all segments. Callable from any thread. */
   long bytes() {
     return segments.sealedBytes() + filled;
   }
@@ -65,7 +71,9 @@ final class ActiveSegment implements Closeable {
         || (position + BlockHeader.span(length) > segmentBytes && position > BlockHeader.PAGE);
   }
 
-  /** All blocks are durable. After an error that is retryable it may be called again. */
+  /**
+   * Starts the next segment. All blocks must be durable. May be repeated after a retryable error.
+   */
   void roll() throws IOException {
     Begun made = next;
     if (made == null) {
@@ -88,7 +96,8 @@ final class ActiveSegment implements Closeable {
   }
 
   /**
-   * Room for a block and its proof; an error that is retryable has harmed nothing (durability D-e).
+   * Reserves space for a block and for the later block that proves it durable. A retryable error
+   * leaves the log intact (durability D-e).
    */
   BlockBuilder reserve(int length) throws IOException {
     long needed = position + BlockHeader.span(length) + (length == 0 ? 0 : BlockHeader.PAGE);
@@ -107,7 +116,7 @@ final class ActiveSegment implements Closeable {
     return staging;
   }
 
-  /** What was staged since {@link #reserve}. */
+  /** Writes the records added since {@link #reserve} as one block. */
   BlockHeader write(long durableBlock) throws IOException {
     BlockHeader block = staging.writeTo(file(), open.header().epoch(), ++lastBlock, durableBlock);
     position = block.end();

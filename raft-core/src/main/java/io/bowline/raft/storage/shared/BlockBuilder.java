@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/** The block that is being built. One thread at a time. */
+/** Assembles records into one block of the shared log. Not thread-safe. */
 final class BlockBuilder {
   private static final int MOST_KEPT = 16 << 20;
 
@@ -16,7 +16,7 @@ final class BlockBuilder {
   private ByteBuffer bytes = kept;
   private long place;
 
-  /** For records of at most so many bytes, at that place of the log. */
+  /** Starts a block for up to {@code length} bytes of records at the given log position. */
   void begin(int length, long ofBlock) {
     int span = BlockHeader.span(length);
     if (span > kept.capacity() && span <= MOST_KEPT) {
@@ -27,7 +27,7 @@ final class BlockBuilder {
     place = ofBlock;
   }
 
-  /** Adds a record; says where in the log its content stands. */
+  /** Adds a record and returns the log position of its content. */
   long add(RecordKind kind, Incarnation owner, byte[] content) {
     long at = header(kind, owner, content.length);
     bytes.put(content);
@@ -45,7 +45,7 @@ final class BlockBuilder {
     return place + bytes.position();
   }
 
-  /** Ends the block, and writes it. */
+  /** Adds the header and padding, and writes the block. */
   BlockHeader writeTo(DiskFile file, long epoch, long number, long durableBlock)
       throws IOException {
     int length = bytes.position() - BlockHeader.HEADER_BYTES;

@@ -8,11 +8,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header of one group commit (host-directory F3). Each begins a page, so that no write harms
- * the one before.
+ * The header of one group commit (host-directory F3). Blocks are page-aligned, so a torn write
+ * cannot corrupt the previous block.
  *
- * @param durableBlock the highest one whose force had returned when this one was built
- * @param length of its records
+ * @param durableBlock the highest block that had been fsynced when this one was built
+ * @param length the total size of the records in bytes
  */
 record BlockHeader(long offset, long number, long durableBlock, int length, int checksum) {
   static final int PAGE = 4096;
@@ -20,7 +20,10 @@ record BlockHeader(long offset, long number, long durableBlock, int length, int 
   private static final int MAGIC = 0x31424842; // "BHB1"
   private static final int CRC = HEADER_BYTES - 4;
 
-  /** What a block with so many bytes of records takes in its file. */
+  /**
+   * Returns the size on disk, with header and padding, of a block with {@code length} bytes of
+   * records.
+   */
   static int span(int length) {
     return HEADER_BYTES + length + PAGE - 1 & -PAGE;
   }
@@ -33,14 +36,14 @@ record BlockHeader(long offset, long number, long durableBlock, int length, int 
     return new BlockHeader(elsewhere, number, durableBlock, length, checksum);
   }
 
-  /** At the beginning of that buffer. */
+  /** Writes the header at the start of the buffer. */
   void encode(ByteBuffer out, long epoch) {
     out.putInt(0, MAGIC).putInt(4, length).putLong(8, epoch).putLong(16, offset);
     out.putLong(24, number).putLong(32, durableBlock).putInt(40, checksum);
     out.putInt(CRC, Fields.checksum(out, 0, CRC, new CRC32C()));
   }
 
-  /** Null unless an intact header stands there that was written for that very place. */
+  /** Reads a header; returns null if it is corrupt or was written for another epoch or offset. */
   static @Nullable BlockHeader read(DiskFile file, long epoch, long offset) throws IOException {
     ByteBuffer in = Fields.buffer(HEADER_BYTES);
     boolean isOne =
@@ -55,7 +58,7 @@ record BlockHeader(long offset, long number, long durableBlock, int length, int 
         : null;
   }
 
-  /** Its records; null if they are not whole. */
+  /** Reads the block's records; returns null if they are truncated or corrupt. */
   @Nullable ByteBuffer records(DiskFile file) throws IOException {
     if (offset + HEADER_BYTES + length > file.size()) {
       return null;

@@ -2,7 +2,10 @@ package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.model.EntryBatch;
 
-/** Entries {@code first} to {@code last} of a group are among the frames of one record. */
+/**
+ * The location of a shared log record that contains a group's entries {@code first} to {@code
+ * last}.
+ */
 record EntryExtent(long first, long last, long place, int length) {
   static EntryExtent of(EntryBatch entries, long place) {
     return new EntryExtent(

@@ -1,10 +1,10 @@
 package io.bowline.raft.storage.shared;
 
-/** A group's extents in the order of their indexes, 24 bytes each. One thread at a time. */
+/** A compact list of a group's extents in index order, using 24 bytes each. Not thread-safe. */
 final class EntryExtentList {
   private static final int LONGS = 3;
 
-  /** Of each its first index, its place, and its count and length. */
+  /** Three longs per extent: first index, log position, and entry count packed with byte length. */
   private long[] numbers = new long[4 * LONGS];
 
   private int head;
@@ -15,7 +15,7 @@ final class EntryExtentList {
     return size;
   }
 
-  /** What their records take in the log. */
+  /** Returns the total size of the extents' records in the log. */
   long bytes() {
     return bytes;
   }
@@ -39,7 +39,7 @@ final class EntryExtentList {
     numbers[at + 2] = (extent.last() - extent.first() + 1) << 32 | extent.length();
   }
 
-  /** Behind all others. */
+  /** Appends an extent. */
   void add(EntryExtent extent) {
     if ((head + size) * LONGS == numbers.length) {
       resize();
@@ -55,7 +55,7 @@ final class EntryExtentList {
     head = 0;
   }
 
-  /** Entries from that index on go. */
+  /** Removes the entries from {@code index} on. */
   void truncate(long index) {
     while (size > 0 && get(size - 1).first() >= index) {
       bytes -= RecordKind.HEADER_BYTES + get(--size).length();
@@ -65,7 +65,7 @@ final class EntryExtentList {
     }
   }
 
-  /** Those go that have no entry behind that index. */
+  /** Removes the extents that end at or before {@code index}. */
   void dropTo(long index) {
     while (size > 0 && get(0).last() <= index) {
       bytes -= RecordKind.HEADER_BYTES + get(0).length();
@@ -77,7 +77,7 @@ final class EntryExtentList {
     }
   }
 
-  /** The one that has that entry; negative if none has. */
+  /** Returns the list position of the extent that contains the entry, or -1. */
   int find(long index) {
     int low = 0;
     int high = size - 1;

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Reads extents, and keeps the segment of the last one open for the next. One thread. */
+/** Reads extents, keeping the most recently used segment open. Not thread-safe. */
 final class ExtentReader implements Closeable {
   private final SegmentFiles segments;
   private @Nullable DiskFile file;
@@ -34,7 +34,7 @@ final class ExtentReader implements Closeable {
               + extent.last()
               + " at byte "
               + SegmentFiles.offset(extent.place())
-              + " are not whole ("
+              + " are corrupt ("
               + e.getMessage()
               + "). "
               + StorageException.WAYS_OUT);

@@ -18,15 +18,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes what all groups of a directory wait for as one block, with one force. One block is under
- * way at a time, on one thread: the groups of a disk that is slow hold no other threads. Safe from
- * any thread.
+ * Combines the pending writes of all groups in a host directory into one block with one fsync. Only
+ * one block is in flight, so a slow disk occupies only one thread.
+ *
+ * <p>A block is <i>proven</i> once a later durable block records it as durable. Recovery can then
+ * no longer mistake it for a torn tail. Thread-safe.
  */
 final class GroupCommitWriter {
-  /** So much of others' a group may have before it in its block; one write may be larger. */
+  /** Limits how much data of other groups shares a write's block. A single write may be larger. */
   private static final int BLOCK_BYTES = 4 << 20;
 
-  /** Hears what concerns all groups; must only hand over. */
+  /** Receives events that affect all groups. Must not block. */
   interface Listener {
     void room(@Nullable IOException lack);
 
@@ -41,7 +43,7 @@ final class GroupCommitWriter {
   private final Listener listener;
   private final Runnable flush = this::flush;
 
-  /** Held over a force that blocks: of two forces at once only one would hear of an error. */
+  /** Held across a blocking fsync, because only one of two concurrent fsyncs would see an error. */
   private final ReentrantLock lock = new ReentrantLock(true);
 
   private final AtomicBoolean flushes = new AtomicBoolean();
@@ -63,7 +65,7 @@ final class GroupCommitWriter {
     this.executor = executor;
     this.listener = listener;
     this.durableBlock = segment.lastBlock();
-    this.provenBlock = durableBlock; // by the identity
+    this.provenBlock = durableBlock; // the manifest records it as durable
   }
 
   boolean isProven(long block) {
@@ -74,25 +76,25 @@ final class GroupCommitWriter {
     return lack;
   }
 
-  /** Why nothing is written any more; null while something is. */
+  /** Returns the error that stopped all writes, or null. */
   @Nullable IOException failure() {
     return failure;
   }
 
-  // ---- for callers that are told
+  // ---- Asynchronous writes
 
-  /** Never waits for the disk. */
+  /** Queues a write without blocking. */
   void writeLater(PendingWrite write) {
     waiting.add(write);
     seekRoom();
   }
 
-  /** Also if nothing waits, so that a lack ends. */
+  /** Schedules a flush even if no write is pending, to detect the end of a space shortage. */
   void seekRoom() {
     if (flushes.compareAndSet(false, true)) {
       try {
         executor.execute(flush);
-      } catch (RuntimeException | Error refused) { // the next write asks again
+      } catch (RuntimeException | Error refused) { // the next write schedules it again
         flushes.set(false);
         throw refused;
       }
@@ -132,8 +134,8 @@ final class GroupCommitWriter {
   }
 
   /**
-   * The groups hear of this block first: what they write then is in the next one, by the same
-   * thread.
+   * Runs completions before scheduling the next flush, so that writes which they trigger join the
+   * next block on the same thread.
    */
   private void goOn() {
     try {
@@ -157,7 +159,7 @@ final class GroupCommitWriter {
     }
   }
 
-  /** What that group writes fails from now on, where it would wait for room. */
+  /** Makes this replica's writes fail instead of waiting for disk space. */
   void giveUp(Incarnation owner) {
     impatient.add(owner);
     if (lack != null) {
@@ -173,29 +175,34 @@ final class GroupCommitWriter {
   private void endImpatient() {
     endIf(
         write -> write.owner != null && impatient.contains(write.owner),
-        new StorageException("closed before there was room"));
+        new StorageException("the storage was closed while waiting for disk space"));
   }
 
-  /** Whether something of that group is not written yet. */
+  /** Returns whether this replica may have unfinished writes. */
   boolean isWriting(Incarnation owner) {
     return waiting.stream().anyMatch(write -> owner.equals(write.owner)) || wantsProof;
   }
 
-  /** Memory knows the place of a record while its block is built: a reader waits for that. */
+  /**
+   * Waits until a log position is readable. The indexes learn a position before its block is
+   * written.
+   */
   void awaitWritten(long place) {
     if (place >= segment.end()) {
       locked(() -> {});
     }
   }
 
-  /** For the records of a write. */
+  /** Returns the number of the block being built. Call only while adding records to it. */
   long blockBeingBuilt() {
     return segment.lastBlock() + 1;
   }
 
-  // ---- for callers that block
+  // ---- Blocking writes
 
-  /** Writes it, and all that waits, on this thread; it does not wait for room. */
+  /**
+   * Performs this write and earlier queued ones on the calling thread. Fails if the disk is full.
+   */
   void await(PendingWrite write) throws StorageException {
     waiting.add(write);
     locked(
@@ -214,7 +221,7 @@ final class GroupCommitWriter {
       seekRoom();
     }
     if (write.failure != null) {
-      throw StorageException.of("the log of the directory cannot be written", write.failure);
+      throw StorageException.of("cannot write to the shared log", write.failure);
     }
   }
 
@@ -223,13 +230,15 @@ final class GroupCommitWriter {
     forced.after(segment.file()::force);
   }
 
-  /** durability D-e: by somebody who has found that the log cannot be trusted. */
+  /**
+   * Fails all pending and future writes, because the log can no longer be trusted (durability D-e).
+   */
   void poison(IOException cause) {
     locked(() -> fail(cause));
     tell();
   }
 
-  /** Nothing is written any more; the last block that is durable, or 0 after a failure. */
+  /** Stops all writes. Returns the number of the last durable block, or 0 after a failure. */
   long close() {
     lock.lock();
     try {
@@ -243,7 +252,7 @@ final class GroupCommitWriter {
     }
   }
 
-  // ---- under the lock
+  // ---- Called with the lock held
 
   private void locked(Runnable work) {
     lock.lock();
@@ -256,16 +265,22 @@ final class GroupCommitWriter {
     }
   }
 
-  /** Nobody knows what is written by half, and all groups would wait for ever: they halt. */
+  /**
+   * Fails the log after an unexpected exception. A block may be half written, and the groups must
+   * halt rather than wait forever.
+   */
   private void threw(Throwable cause) {
-    fail(new IOException("the log of the directory threw " + cause, cause));
-    if (cause instanceof Error error) { // its thread must hear of it too
+    fail(new IOException("unexpected exception in the shared log: " + cause, cause));
+    if (cause instanceof Error error) { // an Error must also reach the thread's handler
       tell();
       throw error;
     }
   }
 
-  /** Of those that wait, first come first served; null if there is no room, or after a failure. */
+  /**
+   * Writes queued records in FIFO order as one block. Returns null if space is short or the log has
+   * failed.
+   */
   private @Nullable BlockHeader writeBlock() {
     int count = 0;
     int length = 0;

@@ -12,11 +12,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Where one group's entries stand in the shared log, and their terms. Safe from any thread. */
+/**
+ * Indexes one group's entries in the shared log: their locations, terms and memberships.
+ * Thread-safe.
+ */
 final class GroupLogIndex {
   final Incarnation owner;
 
-  /** Of the whole directory. */
+  /** The live bytes of all groups in the host directory. */
   private final AtomicLong liveBytes;
 
   private final EntryExtentList extents;
@@ -49,7 +52,7 @@ final class GroupLogIndex {
     return counted;
   }
 
-  /** By the mean size of an entry. */
+  /** Estimates the bytes from {@code index} on, using the average entry size. */
   synchronized long bytesFrom(long index) {
     long entries = extents.size() == 0 ? 0 : terms.lastIndex() - extents.get(0).first() + 1;
     long wanted = Math.max(0, Math.min(entries, terms.lastIndex() - index + 1));
@@ -60,7 +63,7 @@ final class GroupLogIndex {
     return terms.holds(entry);
   }
 
-  /** Refuses what could not be read back: a gap, or a term that falls. */
+  /** Rejects an index gap or a decreasing term, which recovery could not read back. */
   synchronized void requireFit(List<EntryBatch> batches) {
     EntryId last = terms.last();
     for (EntryBatch batch : batches) {
@@ -75,13 +78,19 @@ final class GroupLogIndex {
     }
   }
 
-  /** The entry behind which the log could begin; null if that is no gain. The last one stays. */
+  /**
+   * Returns the last entry that compaction may drop, or null if there is none. The log's last entry
+   * is always kept.
+   */
   synchronized @Nullable EntryId compactable(long upTo) {
     long index = Math.min(upTo, terms.lastIndex() - 1);
     return index <= terms.before().index() ? null : new EntryId(index, terms.termAt(index));
   }
 
-  /** From that entry on, of about so many bytes, and at least one; none if it is not here. */
+  /**
+   * Returns extents for about {@code maxBytes} from {@code index} on; empty only if that entry is
+   * absent.
+   */
   synchronized List<EntryExtent> from(long index, long maxBytes) {
     List<EntryExtent> found = new ArrayList<>();
     long bytes = 0;
@@ -100,7 +109,7 @@ final class GroupLogIndex {
         .toList();
   }
 
-  // ---- while a block is built
+  // ---- Called while a block is being built
 
   synchronized void append(BlockBuilder block, EntryBatch batch) {
     long first = batch.firstIndex();
@@ -116,7 +125,10 @@ final class GroupLogIndex {
     count();
   }
 
-  /** Those of these entries that still live where they were read. */
+  /**
+   * Copies entries into the block for the cleaner, except those overwritten or compacted since they
+   * were read.
+   */
   synchronized void move(BlockBuilder block, EntryExtent read, EntryBatch entries) {
     int i = extents.find(read.first());
     if (i >= 0 && extents.get(i).place() == read.place()) {

@@ -15,14 +15,14 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Puts one group's log together from its records. Entries that were copied forward come behind
- * later ones, so there are gaps until the end (host-directory D4).
+ * Rebuilds one group's log index from its records. The cleaner copies old entries to positions
+ * after newer ones, so gaps are legal until replay ends (host-directory D4).
  */
 final class GroupLogReplayer {
   private final EntryExtentList appended = new EntryExtentList();
   private final TreeMap<Long, EntryExtent> moved = new TreeMap<>();
 
-  /** By an index from which on it holds. */
+  /** Terms, keyed by the index from which each applies. */
   private final TreeMap<Long, Long> terms = new TreeMap<>();
 
   private final TreeMap<Long, MembershipAt> memberships = new TreeMap<>();
@@ -67,6 +67,8 @@ final class GroupLogReplayer {
   }
 
   /**
+   * Builds the index after all records have been replayed.
+   *
    * @throws IllegalArgumentException if entries are missing
    */
   GroupLogIndex log(Incarnation owner, MetadataCodec.Begin begin, AtomicLong liveBytes) {
@@ -88,7 +90,7 @@ final class GroupLogReplayer {
     return new GroupLogIndex(owner, shape, whole, liveBytes);
   }
 
-  /** An entry that stands twice is the same in both places. */
+  /** Merges appended and moved extents. An entry that appears in both is identical in both. */
   private EntryExtentList merged(long first) {
     EntryExtentList whole = new EntryExtentList();
     Deque<EntryExtent> copies = new ArrayDeque<>(moved.values());

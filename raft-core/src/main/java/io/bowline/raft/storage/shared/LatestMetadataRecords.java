@@ -7,11 +7,14 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The records of which the newest one counts, as they stand in the log. Safe from any thread. */
+/**
+ * Caches the latest metadata record of each replica and kind, and the segment that holds it.
+ * Thread-safe.
+ */
 final class LatestMetadataRecords {
   private record Key(Incarnation owner, RecordKind kind) {}
 
-  @SuppressWarnings("ArrayRecordComponent") // nobody changes or compares it
+  @SuppressWarnings("ArrayRecordComponent") // the array is never modified or compared
   private record Value(byte[] content, long segment) {}
 
   private final Map<Key, Value> all = new LinkedHashMap<>();
@@ -50,8 +53,8 @@ final class LatestMetadataRecords {
   }
 
   /**
-   * One write that copies all that stand in that segment, but those of which a newer one comes
-   * first.
+   * Returns a write that copies the segment's live metadata records, skipping any superseded before
+   * it runs.
    */
   synchronized PendingWrite copyOf(long segment) {
     List<Key> keys =

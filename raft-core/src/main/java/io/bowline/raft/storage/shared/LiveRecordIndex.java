@@ -11,17 +11,20 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** All that lives in the log of a directory. Safe from any thread. */
+/** Indexes the live records of a shared log: entries, metadata and peer boot IDs. Thread-safe. */
 final class LiveRecordIndex {
   final AtomicLong liveBytes = new AtomicLong();
   final LatestMetadataRecords values = new LatestMetadataRecords(liveBytes);
 
   private final TreeMap<GroupId, GroupLogIndex> groups = new TreeMap<>();
 
-  /** The newest start that is durable of each other directory, by {@link #directoryOf}. */
+  /** The latest durable boot ID of each peer directory, keyed by {@link #directoryOf}. */
   private final Map<Incarnation, StartPair> starts = new LinkedHashMap<>();
 
-  /** All groups of a host directory have its starts; of a group's own one, half its bits do. */
+  /**
+   * Returns the high half of an incarnation. Replicas in a host directory share this half and their
+   * boot IDs. It is also unique enough for a single-group directory.
+   */
   static Incarnation directoryOf(Incarnation group) {
     return new Incarnation(group.high(), 0);
   }
@@ -36,7 +39,7 @@ final class LiveRecordIndex {
 
   synchronized void add(GroupId id, GroupLogIndex log) {
     if (groups.putIfAbsent(id, log) != null) {
-      throw new IllegalArgumentException("group '" + id + "' is there twice");
+      throw new IllegalArgumentException("group '" + id + "' appears twice");
     }
   }
 

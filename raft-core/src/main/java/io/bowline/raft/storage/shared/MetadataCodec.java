@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** The content of the records that hold no entries (host-directory F4), there and back. */
+/** Encodes and decodes the shared log's metadata records (host-directory F4). */
 final class MetadataCodec {
   private static final List<Founding.State> STATES =
       List.of(
@@ -28,7 +28,9 @@ final class MetadataCodec {
           Founding.State.COMPLETE,
           Founding.State.JOINING);
 
-  /** The entry behind which a log begins; its time counts only while no entry follows. */
+  /**
+   * The entry before the first one in a group's log. Its time is used only while the log is empty.
+   */
   record Begin(EntryId before, long time) {}
 
   private MetadataCodec() {}

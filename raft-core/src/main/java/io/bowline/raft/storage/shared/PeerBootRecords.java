@@ -13,8 +13,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The starts of others that one group has met (identity 11). The start is kept for the other's
- * directory, so all groups between two host directories need one write when one of them starts.
+ * The boot IDs of one group's peers (identity 11). They are stored per peer directory, so a peer
+ * host's restart costs one write for all groups. Thread-safe.
  */
 final class PeerBootRecords {
   private final LiveRecordIndex contents;
@@ -40,7 +40,7 @@ final class PeerBootRecords {
     return all;
   }
 
-  /** As {@link RaftStorage#remember}. */
+  /** Implements {@link RaftStorage#remember}. */
   synchronized @Nullable Incarnation remember(
       Incarnation of, StartPair start, Predicate<Incarnation> isMember) throws StorageException {
     StartPair known = contents.start(of);

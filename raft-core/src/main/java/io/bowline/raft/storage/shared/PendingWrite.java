@@ -6,22 +6,27 @@ import java.io.IOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Records that wait for a group commit; all of them go into one block. */
+/** Records that are waiting for a group commit. They are written atomically, in one block. */
 final class PendingWrite {
-  /** Null for the directory's own. */
+  /** The writing replica, or null for a write on behalf of the entire host directory. */
   final @Nullable Incarnation owner;
 
   final int mostBytes;
 
-  /** Adds them to the block, and tells memory: so memory changes in the order of the log. */
+  /**
+   * Adds the records to the block and updates the in-memory indexes, which thus change in log
+   * order.
+   */
   final Consumer<BlockBuilder> records;
 
-  /** Whether it ends only when a later block proves it durable (host-directory O2). */
+  /**
+   * Whether the write completes only after a later block records it as durable (host-directory O2).
+   */
   final boolean isStrict;
 
   final Completion done;
 
-  // Of the group commit, under its lock.
+  // Guarded by the lock of GroupCommitWriter.
   long block;
   boolean hasEnded;
   @Nullable IOException failure;
@@ -39,7 +44,7 @@ final class PendingWrite {
     this.done = done;
   }
 
-  /** Ends when that block is proved durable. */
+  /** Returns an empty write that completes once a later block records {@code block} as durable. */
   static PendingWrite proofOf(long block, @Nullable Incarnation owner, Completion done) {
     PendingWrite proof = new PendingWrite(owner, 0, staging -> {}, true, done);
     proof.block = block;

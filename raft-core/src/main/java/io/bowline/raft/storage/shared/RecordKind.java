@@ -3,27 +3,33 @@ package io.bowline.raft.storage.shared;
 import io.bowline.raft.model.NewerFormatException;
 import java.util.List;
 
-/** The kinds of records (host-directory F4); the place in this list is the code in the file. */
+/**
+ * Record types of the shared log (host-directory F4). The ordinal is stored on disk; never reorder
+ * them.
+ */
 enum RecordKind {
-  /** Entries; what stood at their first index and behind is gone. */
+  /** Entries that replace the group's log from their first index on. */
   APPEND,
-  /** Entries that also stand in an older segment, which is about to go. */
+  /** Entries that the cleaner copied from an older segment before deleting it. */
   MOVED,
-  /** All entries of the group are gone. */
+  /** Discards all entries of the group. */
   RESET,
-  /** The group is gone. */
+  /** Deletes the group. */
   DESTROYED,
-  /** A group's name and founding. Of this kind and of those below the newest record counts. */
+  /**
+   * A group's ID and bootstrap state. For this and the following kinds, only the latest record is
+   * live.
+   */
   IDENTITY,
   BALLOT,
-  /** The entry behind which a group's log begins. */
+  /** The entry before the first one in a group's log. */
   BEGIN,
-  /** The incarnations that a group has met. */
+  /** The incarnations of a group's known peers. */
   MET,
-  /** The newest start of another directory. */
+  /** The latest boot ID of a peer's directory. */
   PEER;
 
-  /** Before each record: its kind, its length, and the incarnation that it is of. */
+  /** The size of a record header: kind, length and owning incarnation. */
   static final int HEADER_BYTES = 24;
 
   private static final List<RecordKind> ALL = List.of(values());

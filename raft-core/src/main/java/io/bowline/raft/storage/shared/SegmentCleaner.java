@@ -14,9 +14,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Frees the oldest segment while the log is larger than twice what lives in it and two segments:
- * what lives there is copied to the end of the log, a portion at a time (host-directory O4). Always
- * the oldest, so that no record outlives one that has made it void.
+ * Reclaims space in the shared log. While the log exceeds twice its live bytes plus two segments,
+ * the cleaner copies the oldest segment's live records to the end in batches and deletes the
+ * segment (host-directory O4). Cleaning oldest first ensures that no record outlives the record
+ * that superseded it. Runs on the background executor.
  */
 final class SegmentCleaner {
   private static final GuardedLogger LOG = GuardedLogger.of(SegmentCleaner.class);
@@ -47,7 +48,7 @@ final class SegmentCleaner {
     this.segmentBytes = segmentBytes;
   }
 
-  /** Any thread. */
+  /** Starts cleaning if needed and not already running. Callable from any thread. */
   void look() {
     if (open.bytes() > 2 * (contents.liveBytes.get() + segmentBytes)
         && segments.head().firstSegment() < segments.head().newestSegment()
@@ -109,7 +110,11 @@ final class SegmentCleaner {
 
   private void failed(IOException failure) {
     if (StorageException.isRetryable(failure)) {
-      LOG.warn(failure, "an old segment is freed later", "directory", segments.directory);
+      LOG.warn(
+          failure,
+          "cannot clean an old shared log segment; will retry",
+          "directory",
+          segments.directory);
       runs.set(false);
     } else {
       commit.poison(failure);

@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.TreeMap;
 
 /**
- * The files of a host directory: which segments there are, and how large. A <i>place</i> is a
- * segment's number and an offset in it, as one number. Safe from any thread.
+ * Tracks the shared log's segment files and manifest. A <i>log position</i> packs a segment number
+ * and an offset into one long. Thread-safe.
  */
 final class SegmentFiles {
   static final String LOG = "log";
@@ -22,7 +22,7 @@ final class SegmentFiles {
   final Disk disk;
   final Path directory;
 
-  /** Of those that are not written any more. */
+  /** The sizes of sealed segments, by segment number. */
   private final TreeMap<Long, Long> sizes = new TreeMap<>();
 
   private volatile long sealedBytes;
@@ -57,7 +57,11 @@ final class SegmentFiles {
 
   static StorageException damage(Path file, String what) {
     return new StorageException(
-        file + ": " + what + ". No group of this directory starts. " + StorageException.WAYS_OUT);
+        file
+            + ": "
+            + what
+            + ". No group in this directory can start. "
+            + StorageException.WAYS_OUT);
   }
 
   Path path(long segment) {
@@ -77,7 +81,7 @@ final class SegmentFiles {
     sealedBytes = sizes.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** A file that has its header, in place of what an earlier attempt has left; not durable yet. */
+  /** Creates a segment file with its header, replacing any leftover file. Does not fsync. */
   DiskFile create(SegmentHeader header) throws IOException {
     WholeFile.deleteIfThere(disk, path(header.number()));
     DiskFile file = disk.create(path(header.number()));
@@ -90,7 +94,7 @@ final class SegmentFiles {
     }
   }
 
-  /** That segment is forced: from now on it is the end of the log (host-directory O3). */
+  /** Records an fsynced segment in the manifest as the end of the log (host-directory O3). */
   synchronized void begins(long segment, long durableBlock) throws IOException {
     disk.syncDirectory(directory.resolve(LOG));
     publish(head.withNewest(segment, durableBlock));
@@ -104,7 +108,10 @@ final class SegmentFiles {
     head = next;
   }
 
-  /** Nothing lives in the oldest segment any more: it is struck off first (host-directory O4). */
+  /**
+   * Removes the oldest segment, which has no live records, from the manifest and then from disk
+   * (host-directory O4).
+   */
   synchronized void dropOldest() throws IOException {
     long oldest = head.firstSegment();
     publish(head.withFirst(oldest + 1));
@@ -113,7 +120,7 @@ final class SegmentFiles {
     disk.delete(path(oldest));
   }
 
-  /** The lock is about to go: nothing is changed from here any more. */
+  /** Rejects further changes, because the directory lock is about to be released. */
   synchronized void close() {
     closed = true;
   }

@@ -10,9 +10,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The first page of a segment (host-directory F2).
  *
- * @param epoch random: a block of another file is none here
- * @param firstBlock the segment before counts up to the block before this one, and no further
- * @param copiedBlock up to this one its blocks are copies that a start has made
+ * @param epoch a random value that distinguishes this segment's blocks from those of other files
+ * @param firstBlock the first block number; blocks from this number on in the previous segment are
+ *     ignored
+ * @param copiedBlock blocks up to this number were copied here by recovery
  */
 record SegmentHeader(long directory, long number, long epoch, long firstBlock, long copiedBlock) {
   private static final long MAGIC = 0x3147455348574f42L; // "BOWHSEG1"
@@ -29,7 +30,7 @@ record SegmentHeader(long directory, long number, long epoch, long firstBlock, l
     return out.putInt(Fields.checksum(out, 0, CRC, new CRC32C())).clear();
   }
 
-  /** Null if it is not intact. */
+  /** Reads the header; returns null if it is corrupt. */
   static @Nullable SegmentHeader read(DiskFile file) throws IOException {
     ByteBuffer in = Fields.buffer(CRC + 4);
     if (file.read(in, 0) < in.capacity()

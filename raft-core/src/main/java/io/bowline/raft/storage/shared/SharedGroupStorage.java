@@ -24,7 +24,10 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** One group of a host directory that is open: all that it writes are records of the shared log. */
+/**
+ * The {@link RaftStorage} of one open group in a host directory. Everything except snapshots is
+ * stored as records in the shared log.
+ */
 final class SharedGroupStorage implements RaftStorage {
   private final SharedLog directory;
   private final GroupCommitWriter commit;
@@ -36,7 +39,7 @@ final class SharedGroupStorage implements RaftStorage {
   private final Ballot found;
   private final LogShape shape;
 
-  /** Of this group alone: it is fenced or closed. */
+  /** Set when this replica is fenced or closed. Other groups are unaffected. */
   private final Poison poison = new Poison();
 
   private volatile Identity identity;
@@ -63,7 +66,10 @@ final class SharedGroupStorage implements RaftStorage {
     this.begins = shape.before().index();
   }
 
-  /** What an earlier life of the group in this process has given up may be on its way. */
+  /**
+   * Reconciles the log with the newest snapshot, and waits for writes still pending from an earlier
+   * instance of this group.
+   */
   private void settle() throws IOException {
     SnapshotMeta newest = snapshots.newest();
     // A term is durable before any snapshot of that term (durability O2).
@@ -129,7 +135,10 @@ final class SharedGroupStorage implements RaftStorage {
     }
   }
 
-  /** A promise must never pass for a torn tail, so it waits for its proof. */
+  /**
+   * Builds a metadata write. It completes only after a later block records it as durable, so that
+   * recovery never drops a corrupt vote as a torn tail.
+   */
   private PendingWrite value(RecordKind kind, byte[] content, Completion done) {
     return new PendingWrite(
         owner,
@@ -199,7 +208,10 @@ final class SharedGroupStorage implements RaftStorage {
       bytes += RecordKind.HEADER_BYTES + batch.byteLength();
       if (batch.last().term() > durableTerm && commit.failure() == null) { // durability O2
         throw new IllegalArgumentException(
-            "the batch " + batch + " comes before its ballot: that is of term " + durableTerm);
+            "cannot append "
+                + batch
+                + " before its term is durable: the stored term is "
+                + durableTerm);
       }
     }
     if (commit.failure() == null) {
@@ -210,7 +222,7 @@ final class SharedGroupStorage implements RaftStorage {
             owner, Math.toIntExact(bytes), block -> append(block, batches), false, done));
   }
 
-  /** Batches that follow one another are one record. */
+  /** Merges consecutive batches into one record. */
   private void append(BlockBuilder block, List<EntryBatch> batches) {
     for (int from = 0, to = 1; from < batches.size(); to++) {
       if (to == batches.size()
@@ -255,7 +267,7 @@ final class SharedGroupStorage implements RaftStorage {
     return new PendingWrite(owner, 2 * RecordKind.HEADER_BYTES + begin.length, records, true, done);
   }
 
-  /** Nobody waits for it: the entries stay in the files until a later block is durable. */
+  /** Does not wait for the write. The entries stay on disk until a later block is durable. */
   @Override
   public void compact(long upTo) {
     EntryId before = log.compactable(upTo);
@@ -286,7 +298,7 @@ final class SharedGroupStorage implements RaftStorage {
         return read(extents, maxBytes);
       } catch (IOException e) {
         List<EntryExtent> now = log.from(firstIndex, maxBytes);
-        if (now.equals(extents)) { // else their segment was freed meanwhile
+        if (now.equals(extents)) { // otherwise the cleaner moved them, so retry
           throw StorageException.of("entries from " + firstIndex + " on cannot be read", e);
         }
         extents = now;
@@ -366,7 +378,7 @@ final class SharedGroupStorage implements RaftStorage {
   public synchronized void close() {
     if (!closed) {
       closed = true;
-      poison.by(new StorageException("it is closed"));
+      poison.by(new StorageException("the storage is closed"));
       snapshots.close();
       commit.forget(owner);
       directory.release(identity.group());

@@ -32,8 +32,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host directory that is open: one lock, one identity and one log for all of its groups
- * (docs/design/durability.md). Safe from any thread; its methods block in the disk.
+ * An open host directory: one lock, one manifest and one write-ahead log for all its groups
+ * (docs/design/durability.md). Thread-safe; calls block on disk I/O.
  */
 public final class SharedLog implements AutoCloseable {
   private static final GuardedLogger LOG = GuardedLogger.of(SharedLog.class);
@@ -43,10 +43,10 @@ public final class SharedLog implements AutoCloseable {
   public static final String OWNER_FILE = "owner";
 
   /**
-   * The parts of the world that it needs.
+   * The dependencies of a shared log.
    *
-   * @param writer forces blocks, and tells the groups
-   * @param background frees segments
+   * @param writer writes and fsyncs blocks, and runs completions
+   * @param background runs the segment cleaner
    */
   public record World(Disk disk, Executor writer, Executor background, RandomGenerator random) {}
 
@@ -94,9 +94,10 @@ public final class SharedLog implements AutoCloseable {
   }
 
   /**
-   * Makes it if there is none; else recovers it, and counts the start.
+   * Creates the log, or recovers an existing one and assigns a new boot ID.
    *
-   * @throws StorageException if it is in use, is somebody else's, or is damaged
+   * @throws StorageException if the directory is in use, corrupt, or belongs to another node or
+   *     cluster
    */
   public static SharedLog open(
       Path directory, ClusterId cluster, NodeId node, StorageOptions options, World world)
@@ -194,36 +195,35 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  /** The groups that it holds, open or not. */
+  /** Returns the IDs of all stored groups, open or not. */
   public SortedSet<GroupId> groups() {
     return new TreeSet<>(contents.groups().keySet());
   }
 
-  /** Where that group is kept, or would be. */
+  /** Returns the storage provider for a group, which need not exist yet. */
   public StorageProvider place(GroupId group) {
     return new SharedStorageProvider(this, group);
   }
 
-  /** Whether that is a {@link #place} of any shared log. */
+  /** Returns whether the provider is backed by a shared log. */
   public static boolean isShared(@Nullable StorageProvider place) {
     return place instanceof SharedStorageProvider;
   }
 
-  /** Of all segments. */
+  /** Returns the total size of all segments. */
   public long bytes() {
     return open.bytes();
   }
 
-  /** Of the records that still count. */
+  /** Returns the size of the records that have not been compacted or superseded. */
   public long liveBytes() {
     return contents.liveBytes.get();
   }
 
   /**
-   * Ends a group for good: its id can be used anew, and nothing of it comes back. Nothing if there
-   * is none.
+   * Permanently deletes a group, if it exists. Its ID can then be reused.
    *
-   * @throws StorageException if it is open, or that is not durable now
+   * @throws StorageException if the group is open or the deletion could not be made durable
    */
   public void destroy(GroupId group) throws StorageException {
     take(group);
@@ -264,7 +264,7 @@ public final class SharedLog implements AutoCloseable {
     } catch (IOException e) {
       LOG.warn(
           e,
-          "the snapshots of a group that was destroyed go at the next start",
+          "cannot delete the snapshots of a destroyed group; will retry at the next" + " start",
           "directory",
           place);
     }
@@ -304,11 +304,9 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  /**
-   * Writes down how far the log is durable, and releases the lock; what waits fails. Idempotent.
-   */
+  /** Fails pending writes, records the last durable block and releases the lock. Idempotent. */
   @Override
-  @SuppressWarnings("try") // what is opened there is only to be closed
+  @SuppressWarnings("try") // the resources are only closed
   public void close() {
     if (closed.getAndSet(true)) {
       return;
@@ -320,10 +318,10 @@ public final class SharedLog implements AutoCloseable {
       if (durable > segments.head().durableBlock()) {
         segments.begins(segments.head().newestSegment(), durable);
       }
-    } catch (IOException e) { // nothing that was acknowledged depends on it
+    } catch (IOException e) { // no acknowledged data depends on a clean close
       LOG.warn(
           e,
-          "it was not closed in order: the next start recovers it",
+          "cannot close the shared log cleanly; the next start will recover it",
           "directory",
           segments.directory);
     }

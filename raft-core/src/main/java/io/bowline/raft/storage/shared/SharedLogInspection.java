@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** Reads a host directory as a start does, and changes nothing. */
+/** Reads a host directory as recovery would, without changing it. */
 public final class SharedLogInspection {
   private SharedLogInspection() {}
 
-  /** Its groups, in the order of their ids; nobody may have it open. */
+  /** Returns the stored groups, sorted by ID. The directory must not be in use. */
   public static List<StoredGroup> of(Disk disk, Path directory) throws IOException {
     SharedLogManifest head = SharedLogManifest.read(disk, directory);
     LiveRecordIndex contents =
@@ -30,7 +30,7 @@ public final class SharedLogInspection {
     return groups;
   }
 
-  /** Whether its identity begins as that of a host directory does. */
+  /** Returns whether the identity file has the magic number of a host directory. */
   public static boolean isHostDirectory(Disk disk, Path directory) throws IOException {
     return SharedLogManifest.isIn(disk, directory);
   }

@@ -17,11 +17,11 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * {@code DIR/identity} of a host directory: its owner, its starts, and which segments are its log
- * (host-directory F1). A segment counts from when this file names it, and until it no longer does.
+ * The manifest of a host directory, stored in {@code DIR/identity}: its owner, boot IDs and segment
+ * range (host-directory F1). A segment is part of the log exactly while the manifest lists it.
  *
- * @param id 64 random bits, with which the incarnation of each of its groups begins
- * @param durableBlock was durable when the file was written
+ * @param id 64 random bits from which the incarnations of the directory's replicas are derived
+ * @param durableBlock the last block known to be durable when the file was written
  */
 record SharedLogManifest(
     ClusterId cluster,
@@ -56,7 +56,7 @@ record SharedLogManifest(
         cluster, node, id, starts.next(nonce), firstSegment, newestSegment, durableBlock);
   }
 
-  /** Takes the place of the one before (durability F7). */
+  /** Atomically replaces the stored manifest (durability F7). */
   void publish(Disk disk, Path directory) throws IOException {
     byte[] bytes = new byte[NONCES + Long.BYTES * starts.nonces().size() + 4];
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -74,7 +74,7 @@ record SharedLogManifest(
     WholeFile.publish(disk, directory.resolve(NEXT), directory.resolve(NAME));
   }
 
-  /** By the magic number alone. */
+  /** Returns whether the directory has a manifest, judging only by the magic number. */
   static boolean isIn(Disk disk, Path directory) throws IOException {
     byte[] bytes = WholeFile.read(disk, directory.resolve(NAME), MOST_BYTES);
     return bytes.length >= Long.BYTES
@@ -89,9 +89,10 @@ record SharedLogManifest(
     if (end < NONCES || in.getLong(0) != MAGIC) {
       throw SegmentFiles.damage(
           file,
-          "it is no identity of a host directory; a group's own directory is opened by GroupBuilder.directory");
+          "not the identity file of a host directory; open a single-group directory"
+              + " with GroupBuilder.directory");
     } else if (in.getInt(end) != Fields.checksum(in, 0, end, new CRC32C())) {
-      throw SegmentFiles.damage(file, "it does not agree with its checksum");
+      throw SegmentFiles.damage(file, "checksum mismatch");
     } else if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw new StorageException(
           new NewerFormatException(file + ": format version " + in.getInt(8)));
@@ -116,7 +117,7 @@ record SharedLogManifest(
         || newest >= Integer.MAX_VALUE
         || !Fields.isSane(in.getLong(48))) {
       throw new IllegalArgumentException(
-          "its numbers cannot be: segments " + first + " to " + newest);
+          "invalid manifest fields (segments " + first + " to " + newest + ")");
     }
     return new SharedLogManifest(
         ClusterId.of(Fields.name(in, NAMES)),

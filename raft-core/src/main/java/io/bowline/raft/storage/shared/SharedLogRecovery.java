@@ -14,32 +14,32 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Reads a host directory, judges it, and only then changes it: the blocks that nothing proves
- * durable are copied into a new segment, which the identity of this start names (host-directory D1
- * to D3). A crash before that leaves the directory as it was.
+ * Crash recovery for the shared log. It verifies the log first. Then it copies the blocks not known
+ * to be durable into a new segment and adds that segment to the manifest (host-directory D1 to D3).
+ * A crash before the manifest is written leaves the log unchanged. Not thread-safe.
  */
 final class SharedLogRecovery {
   private final SegmentFiles segments;
   private final SharedLogManifest head;
   private final SharedLogReplayer replay = new SharedLogReplayer();
 
-  /** The highest block that anything proves durable, and the last one that is whole. */
+  /** The highest block that a header or the manifest records as durable. */
   private long proven;
 
   private long last;
   private long blocks;
   private long tornBytes;
 
-  /** The whole blocks behind the proven one. */
+  /** Intact blocks that are not known to be durable. */
   private final List<BlockHeader> unproven = new ArrayList<>();
 
-  /** With the identity of this start; its newest segment is 0 in a new directory. */
+  /** Expects a manifest with the new boot ID. Its newest segment is 0 in a new directory. */
   SharedLogRecovery(SegmentFiles segments) {
     this.segments = segments;
     this.head = segments.head();
   }
 
-  /** Changes nothing. */
+  /** Verifies and indexes the log without writing. */
   LiveRecordIndex read() throws IOException {
     requireNothingNewer();
     try {
@@ -56,18 +56,22 @@ final class SharedLogRecovery {
       throw new StorageException(e);
     } catch (CorruptFrameException | RuntimeException e) {
       throw SegmentFiles.damage(
-          segments.directory, "its blocks agree with their checksums, but " + e.getMessage());
+          segments.directory,
+          "the checksums are valid, but the records are inconsistent: " + e.getMessage());
     }
   }
 
-  /** Behind the newest segment there may be one that was being made, and no more. */
+  /**
+   * Detects a stale manifest. Only one unused segment, from an interrupted roll, may follow its
+   * newest one.
+   */
   private void requireNothingNewer() throws IOException {
     String next = SegmentFiles.name(head.newestSegment() + 1);
     for (String name : segments.disk.list(segments.directory.resolve(SegmentFiles.LOG))) {
       if (name.endsWith(".log") && (name.compareTo(next) > 0 || (name.equals(next) && wasUsed()))) {
         throw SegmentFiles.damage(
             segments.directory.resolve(SharedLogManifest.NAME),
-            "it is missing or older than the log: it does not name " + name);
+            "the file is missing or older than the log: it does not list " + name);
       }
     }
   }
@@ -90,7 +94,7 @@ final class SharedLogRecovery {
     if (!segments.disk.exists(path)) {
       throw SegmentFiles.damage(
           path,
-          "it is missing, and the log has segments "
+          "it is missing, but the log should have segments "
               + head.firstSegment()
               + " to "
               + head.newestSegment());
@@ -100,7 +104,7 @@ final class SharedLogRecovery {
       if (header == null) {
         throw SegmentFiles.damage(path, "its header is not intact");
       } else if (header.directory() != head.id()) {
-        throw SegmentFiles.damage(path, "it is of another directory");
+        throw SegmentFiles.damage(path, "the segment is part of another directory");
       } else if (header.number() != number) {
         throw SegmentFiles.damage(
             path, "it is " + SegmentFiles.name(header.number()) + " under another name");
@@ -109,7 +113,10 @@ final class SharedLogRecovery {
     }
   }
 
-  /** Tells a torn tail from damage: by whether any header, also behind it, proves it durable. */
+  /**
+   * Scans the newest segment. An invalid block is corruption if any header records it as durable,
+   * and a torn tail otherwise.
+   */
   private void survey(SegmentHeader header) throws IOException {
     last = header.firstBlock() - 1;
     proven = Math.max(last, head.durableBlock());
@@ -142,7 +149,7 @@ final class SharedLogRecovery {
             + block
             + " at byte "
             + offset
-            + " is not whole, and all up to block "
+            + " is corrupt, although all blocks up to "
             + upTo
             + " were durable");
   }
@@ -182,7 +189,10 @@ final class SharedLogRecovery {
         List.of());
   }
 
-  /** durability D-h: what was read may be in the cache only. */
+  /**
+   * Starts a new segment with copies of the unproven blocks, which may exist only in the page cache
+   * (durability D-h).
+   */
   ActiveSegment reopen(long segmentBytes, RandomGenerator random) throws IOException {
     SegmentHeader header =
         new SegmentHeader(head.id(), head.newestSegment() + 1, random.nextLong(), proven + 1, last);
@@ -219,7 +229,7 @@ final class SharedLogRecovery {
     return end;
   }
 
-  /** Segments that were struck off, and had not gone yet. */
+  /** Deletes segments that were removed from the manifest but are still on disk. */
   private void removeLeftOver() throws IOException {
     Path log = segments.directory.resolve(SegmentFiles.LOG);
     for (String name : segments.disk.list(log)) {

@@ -13,12 +13,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** Makes the {@link LiveRecordIndex} of a directory from its records, in the order of the log. */
+/** Builds a {@link LiveRecordIndex} by replaying records in log order. */
 final class SharedLogReplayer {
   private final LiveRecordIndex contents = new LiveRecordIndex();
   private final Map<Incarnation, GroupLogReplayer> groups = new LinkedHashMap<>();
 
-  /** The records of the block that stands, or will stand, at that place. */
+  /**
+   * Replays a block's records. The position is where the block is, or where recovery will copy it.
+   */
   void block(ByteBuffer records, long place) throws CorruptFrameException {
     while (records.hasRemaining()) {
       RecordKind kind = RecordKind.of(records.getInt());
@@ -63,7 +65,9 @@ final class SharedLogReplayer {
   }
 
   /**
-   * @throws IllegalArgumentException if the records do not fit together
+   * Returns the finished index.
+   *
+   * @throws IllegalArgumentException if the records are inconsistent
    */
   LiveRecordIndex contents(SharedLogManifest head) {
     LatestMetadataRecords values = contents.values;
@@ -82,14 +86,14 @@ final class SharedLogReplayer {
                     MetadataCodec.begin(values.get(owner, RecordKind.BEGIN)),
                     contents.liveBytes));
       } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException("of group '" + id + "' " + e.getMessage(), e);
+        throw new IllegalArgumentException("group '" + id + "': " + e.getMessage(), e);
       }
       groups.remove(owner);
       MetadataCodec.met(values.get(owner, RecordKind.MET))
           .forEach(other -> met.add(LiveRecordIndex.directoryOf(other)));
     }
     if (!groups.isEmpty()) {
-      throw new IllegalArgumentException("no record names the group of " + groups.keySet());
+      throw new IllegalArgumentException("no identity record for incarnations " + groups.keySet());
     }
     for (Incarnation other : values.owners(RecordKind.PEER)) {
       if (met.contains(other)) {

@@ -15,9 +15,9 @@ import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/** One group's place in a host directory. */
+/** Creates or opens one group's storage in a host directory. */
 record SharedStorageProvider(SharedLog directory, GroupId group) implements StorageProvider {
-  /** Makes or finds the group's log. */
+  /** Creates or looks up the group's log index. */
   private interface Opening {
     GroupLogIndex open() throws StorageException;
   }
@@ -35,7 +35,7 @@ record SharedStorageProvider(SharedLog directory, GroupId group) implements Stor
   private GroupLogIndex found() throws StorageException {
     GroupLogIndex log = directory.contents.group(group);
     if (log == null) {
-      throw new StorageException(this + " is not there: bootstrap or join makes it");
+      throw new StorageException(this + " does not exist: use bootstrap or join to create it");
     }
     return log;
   }
@@ -70,7 +70,7 @@ record SharedStorageProvider(SharedLog directory, GroupId group) implements Stor
 
   private GroupLogIndex make(Membership list, Founding begins) throws StorageException {
     if (exists()) {
-      throw new StorageException(this + " is there already: resume it, or destroy it first");
+      throw new StorageException(this + " already exists: resume it, or destroy it first");
     }
     SharedLogManifest head = directory.segments.head();
     LiveRecordIndex contents = directory.contents;

@@ -1,4 +1,7 @@
-/** One log for all groups of a host directory (docs/design/durability.md). */
+/**
+ * The write-ahead log shared by all groups of a host directory (docs/design/durability.md). Start
+ * with {@code SharedLog}.
+ */
 @NullMarked
 package io.bowline.raft.storage.shared;
 

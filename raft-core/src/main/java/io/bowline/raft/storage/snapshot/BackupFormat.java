@@ -16,8 +16,9 @@ import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 
 /**
- * A snapshot as a stream that leaves its node (docs/design/formats.md): a header, the snapshot's
- * file, and a checksum of both. The file's own checksums leave out its padding.
+ * The backup stream format: a header, a snapshot file and a checksum of both
+ * (docs/design/formats.md). The extra checksum is needed because the snapshot's own checksums
+ * exclude its padding.
  */
 public final class BackupFormat {
   private static final long MAGIC = 0x314b434142574f42L; // "BOWBACK1"
@@ -32,14 +33,16 @@ public final class BackupFormat {
 
   private BackupFormat() {}
 
-  /** Takes the bytes of a backup. */
+  /** Receives the bytes of a backup. */
   @FunctionalInterface
   public interface Sink {
-    /** The array is its own. */
+    /** Consumes the next bytes. The sink may keep the array. */
     void write(byte[] bytes) throws IOException;
   }
 
-  /** Writes that snapshot; each chunk is checked before it leaves. Returns the bytes written. */
+  /**
+   * Writes a snapshot as a backup, verifying each chunk first. Returns the number of bytes written.
+   */
   public static long write(SnapshotReader snapshot, Sink sink) throws IOException {
     CRC32C all = new CRC32C();
     byte[] first = new byte[HEADER_BYTES];
@@ -60,12 +63,12 @@ public final class BackupFormat {
   }
 
   /**
-   * Makes of a backup the snapshot of another group, without its sessions. It takes twice its size
-   * of the disk until this returns.
+   * Imports a backup as a snapshot of a new group, dropping its client sessions. Temporarily needs
+   * twice the backup's size on disk.
    *
-   * @param directory of the snapshots; what a failure leaves there is for the caller to remove
-   * @param anew what the snapshot shall stand for, of what it stood for
-   * @throws IOException if the backup is not whole, or is of a newer version
+   * @param directory the snapshot directory; the caller must clean it up after a failure
+   * @param anew maps the backup's metadata to that of the new snapshot
+   * @throws IOException if the backup is corrupt or has a newer format
    */
   public static SnapshotMeta adopt(
       InputStream backup, Disk disk, Path directory, UnaryOperator<SnapshotMeta> anew)
@@ -113,7 +116,8 @@ public final class BackupFormat {
         || header.getInt(HEADER_CRC_AT)
             != Fields.checksum(header, 0, HEADER_CRC_AT, new CRC32C())) {
       throw new StorageException(
-          "that is no backup, or its header is damaged: give what RaftAdmin.backup has written");
+          "the input is not a backup, or its header is damaged: use the output of "
+              + "RaftAdmin.backup");
     }
     int version = header.getInt(Long.BYTES);
     if (version < MIN_VERSION || version > VERSION) {
@@ -125,7 +129,8 @@ public final class BackupFormat {
   private static byte[] next(InputStream backup, int count) throws IOException {
     byte[] bytes = backup.readNBytes(count);
     if (bytes.length < count) {
-      throw new StorageException("the backup is cut short: restore one whose outcome was Written");
+      throw new StorageException(
+          "the backup is cut short: use a backup that completed with the outcome Written");
     }
     return bytes;
   }

@@ -11,24 +11,24 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot file is a run of chunks, and this is what stands before the payload of each
- * (docs/design/formats.md). It names the snapshot and its own place, so that a chunk that was
- * written elsewhere, or for another snapshot, is none.
+ * The header of one chunk of a snapshot file (docs/design/formats.md). It includes the snapshot ID
+ * and the chunk's offset, so a misplaced chunk or one from another snapshot is detected.
  *
- * @param compression {@link SnapshotCompression#code} of a part of the state; else 0
- * @param payloadBytes behind the header; zeros up to the next multiple of {@link #ALIGNMENT} follow
+ * @param compression the {@link SnapshotCompression#code} of a state chunk; otherwise 0
+ * @param payloadBytes the payload size; the chunk is zero-padded to a multiple of {@link
+ *     #ALIGNMENT}
  */
 record SnapshotChunkHeader(
     Kind kind, int compression, SnapshotId id, long position, int payloadBytes, int payloadCrc) {
-  /** The part that the payload belongs to; the order is that of the file. */
+  /** The sections of a snapshot, in file order. */
   enum Kind {
-    /** What the snapshot stands for; the first one, and the only one of its kind. */
+    /** The snapshot's metadata. Always exactly one chunk, at the start. */
     META(1),
-    /** A part of the sessions. */
+    /** A part of the client session table. */
     SESSIONS(2),
     /** A part of the state machine's state. */
     STATE(3),
-    /** The footer: how much there is of both. */
+    /** The footer, with the total sizes of the sessions and the state. */
     END(4);
 
     private final int code;
@@ -50,7 +50,7 @@ record SnapshotChunkHeader(
   static final int ALIGNMENT = 4096;
   static final int HEADER_BYTES = 64;
 
-  /** With its header. */
+  /** The maximum chunk size, including the header. */
   static final int MOST_BYTES = 256 << 10;
 
   static final int MOST_PAYLOAD = MOST_BYTES - HEADER_BYTES;
@@ -62,17 +62,17 @@ record SnapshotChunkHeader(
 
   private static final int CRC_AT = HEADER_BYTES - 4;
 
-  /** Header, payload and padding. */
+  /** Returns the total size of header, payload and padding. */
   static int paddedBytes(int payloadBytes) {
     return (HEADER_BYTES + payloadBytes + ALIGNMENT - 1) & -ALIGNMENT;
   }
 
-  /** Where the next one begins. */
+  /** Returns the file offset of the next chunk. */
   long end() {
     return position + paddedBytes(payloadBytes);
   }
 
-  /** Writes the header at the beginning of the buffer; moves no position. */
+  /** Writes the header at the start of the buffer, without moving its position. */
   void encode(ByteBuffer out, CRC32C crc) {
     out.putLong(0, MAGIC).putInt(8, VERSION).putInt(12, kind.code);
     out.putLong(16, id.high()).putLong(24, id.low()).putLong(32, position);
@@ -81,17 +81,17 @@ record SnapshotChunkHeader(
   }
 
   /**
-   * Reads the chunk that begins the buffer and checks its payload, too.
+   * Decodes the chunk at the start of the buffer and verifies its payload.
    *
-   * @param found how many bytes of it were read
+   * @param found the number of valid bytes in the buffer
    */
   static SnapshotChunkHeader decode(ByteBuffer in, int found, long position, CRC32C crc)
       throws IOException {
     if (found < HEADER_BYTES) {
-      throw new IOException("it ends at byte " + (position + found) + ", without a footer");
+      throw new IOException("the file ends at byte " + (position + found) + " without a footer");
     }
     if (in.getLong(0) != MAGIC || in.getInt(CRC_AT) != Fields.checksum(in, 0, CRC_AT, crc)) {
-      throw new IOException("at byte " + position + " no chunk begins");
+      throw new IOException("no valid chunk header at byte " + position);
     }
     Kind kind = Kind.of(in.getInt(12));
     int compression = in.getInt(48);

@@ -25,17 +25,22 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code DIR/snapshots}: one file for each, named by the index and term of its last entry. A file
- * gets such a name when it is durable and was read back whole (durability F7). The newest two are
- * kept, and whatever is being read. Safe from any thread; blocks in the disk.
+ * The snapshot store in {@code DIR/snapshots}. Each snapshot is one file, named after the index and
+ * term of its last entry. A file is published under that name only after it has been fsynced, read
+ * back and verified (durability F7). The newest two snapshots are retained, as is any that is being
+ * read.
+ *
+ * <p>Thread-safe; calls block on disk I/O.
  */
 public final class SnapshotFiles {
-  /** Their place in a node's directory. */
+  /** The name of the snapshot subdirectory. */
   public static final String DIRECTORY = "snapshots";
 
   private static final GuardedLogger LOG = GuardedLogger.of(SnapshotFiles.class);
 
-  /** The log reaches back to the older one: if the newest rots, the state is built from that. */
+  /**
+   * The log is retained back to the older snapshot, which is the fallback if the newest is corrupt.
+   */
   private static final int KEPT = 2;
 
   private static final String TEMP = "new.tmp";
@@ -45,19 +50,22 @@ public final class SnapshotFiles {
   private final long reserveBytes;
   private final SnapshotReceiver intake;
 
-  /** By name, oldest first. */
+  /** The snapshot file names, oldest first. */
   private final List<String> names = new ArrayList<>();
 
   private final Set<String> damaged = new LinkedHashSet<>();
 
-  /** Of which this process has read every byte. */
+  /** Snapshots that this process has read and verified completely. */
   private final Set<String> verified = new LinkedHashSet<>();
 
   private final Map<String, Integer> readers = new LinkedHashMap<>();
   private boolean writing;
   private boolean closed;
 
-  /** Those that are there; changes nothing. The log keeps {@code reserveBytes} of the disk. */
+  /**
+   * Lists the existing snapshots without changing anything. New snapshots must leave {@code
+   * reserveBytes} of free space for the log.
+   */
   public SnapshotFiles(Disk disk, Path directory, long reserveBytes) throws IOException {
     this.disk = disk;
     this.directory = directory;
@@ -71,8 +79,8 @@ public final class SnapshotFiles {
   }
 
   /**
-   * Before one of them counts: a name may be in the cache only (durability D-h), leaves of attempts
-   * go.
+   * Deletes leftover files and fsyncs the directory. Call this before relying on a snapshot,
+   * because its rename may not be durable yet (durability D-h).
    */
   public void settle() throws IOException {
     if (disk.exists(directory)) {
@@ -83,28 +91,28 @@ public final class SnapshotFiles {
   }
 
   /**
-   * Keeps a chunk of a leader's snapshot if it is the next one, and whole; a chunk of another
-   * snapshot begins anew.
+   * Stores a chunk from the leader if it is intact and next in order. A chunk of a different
+   * snapshot restarts the transfer.
    *
-   * @param pace hears what is read where an earlier process has left a part
-   * @return how much of that snapshot is here: where the next chunk has to begin
+   * @param pace notified while a partial file from an earlier process is read
+   * @return the number of bytes stored, which is the offset of the next expected chunk
    */
   public long store(Message.SnapshotChunk chunk, SnapshotPace pace) throws StorageException {
     return intake.store(chunk, pace);
   }
 
   /**
-   * All of that snapshot has come: reads the whole back, and publishes it (durability F7).
+   * Verifies and publishes a fully received snapshot (durability F7).
    *
-   * @return what it stands for; null if it is not whole, and what is not has to be sent again
+   * @return its metadata, or null if that failed and some or all of it must be sent again
    */
   public @Nullable SnapshotMeta complete(SnapshotId id, SnapshotPace pace) {
     return intake.complete(id, pace);
   }
 
   /**
-   * The log may not begin behind this index: the older one of those that are kept, and whatever is
-   * being read, may have to be followed by its entries. 0 where there is only one.
+   * Returns the highest index up to which the log may be compacted, or 0 with fewer than two
+   * snapshots. The older retained snapshot, and any being read, need the entries that follow them.
    */
   public synchronized long neededFrom() {
     List<EntryId> kept = kept();
@@ -117,9 +125,9 @@ public final class SnapshotFiles {
   }
 
   /**
-   * What the newest one stands for whose beginning is whole; null if there is none.
+   * Returns the metadata of the newest snapshot whose first chunk is intact, or null.
    *
-   * @throws StorageException if none can be opened now, or a newer version has written it
+   * @throws StorageException if a snapshot is currently inaccessible or has a newer format
    */
   public @Nullable SnapshotMeta newest() throws StorageException {
     for (EntryId last : kept()) {
@@ -129,22 +137,25 @@ public final class SnapshotFiles {
         if (StorageException.isRetryable(e)
             || StorageException.isForbidden(e)
             || NewerFormatException.caused(e)) {
-          throw StorageException.of("the snapshots cannot be looked at", e);
+          throw StorageException.of("cannot read the snapshots", e);
         }
-        warn("a snapshot cannot be read, and counts for nothing", e);
+        warn("ignoring an unreadable snapshot", e);
         damaged(last);
       }
     }
     return null;
   }
 
-  /** The last index of the newest one, whole or not; 0 if there is none. */
+  /**
+   * Returns the last index of the newest snapshot file, even if it is corrupt, or 0 if there is
+   * none.
+   */
   public synchronized long namedIndex() {
     EntryId newest = names.isEmpty() ? null : idOf(names.get(names.size() - 1));
     return newest == null ? 0 : newest.index();
   }
 
-  /** The last entries of those that may be whole, newest first; at most two of them are kept. */
+  /** Returns the last entry of each retained snapshot not known to be corrupt, newest first. */
   public synchronized List<EntryId> kept() {
     List<EntryId> all = new ArrayList<>();
     for (String name : names) {
@@ -158,9 +169,9 @@ public final class SnapshotFiles {
   }
 
   /**
-   * The disk is asked before it is filled: so many bytes more must leave the log its room.
+   * Checks that writing {@code bytes} would leave the log's reserve free.
    *
-   * @throws StorageException if they would not
+   * @throws StorageException if it would not
    */
   void requireRoom(long bytes) throws IOException {
     long usable = disk.usableBytes(directory);
@@ -169,18 +180,19 @@ public final class SnapshotFiles {
           directory
               + ": a snapshot needs "
               + bytes
-              + " bytes, the disk has "
+              + " bytes, but only "
               + usable
-              + ", and "
+              + " are free and "
               + reserveBytes
               + " of them are kept for the log");
     }
   }
 
   /**
-   * Begins a snapshot; one at a time. It is expected to be as large as the newest one.
+   * Starts writing a snapshot, one at a time. Requires free space for the size of the newest
+   * snapshot.
    *
-   * @throws StorageException if there is no room or the disk fails: nothing is left of it then
+   * @throws StorageException if space is short or I/O fails; the partial file is deleted
    */
   public SnapshotWriter create(SnapshotMeta meta, SnapshotPace pace) throws StorageException {
     synchronized (this) {
@@ -206,7 +218,7 @@ public final class SnapshotFiles {
         }
       }
     } catch (IOException e) {
-      throw StorageException.of("the snapshot at " + meta.last() + " cannot be begun", e);
+      throw StorageException.of("cannot create the snapshot at " + meta.last(), e);
     } finally {
       if (!begun) {
         discard();
@@ -214,13 +226,13 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Of the newest one; 0 if there is none that can be opened. */
+  /** Returns the newest snapshot's size in bytes, or 0 if there is none or it cannot be opened. */
   public long newestBytes() {
     List<EntryId> kept = kept();
     return kept.isEmpty() ? 0 : bytesOf(kept.get(0));
   }
 
-  /** Of one of them; 0 if it cannot be opened. */
+  /** Returns a snapshot's size in bytes, or 0 if it cannot be opened. */
   public long bytesOf(EntryId last) {
     try (DiskFile file = disk.open(directory.resolve(name(last)))) {
       return file.size();
@@ -229,12 +241,12 @@ public final class SnapshotFiles {
     }
   }
 
-  /** What the writer has forced. */
+  /** Publishes the file that the {@link SnapshotWriter} has fsynced. */
   void publish(SnapshotPace pace) throws IOException {
     intake.outdated(publish(TEMP, pace).last());
   }
 
-  /** What is durable under that name: read back from the disk, then named as it has to be. */
+  /** Reads back and verifies an fsynced temporary file, then gives it its final name. */
   SnapshotMeta publish(String tempName, SnapshotPace pace) throws IOException {
     Path temp = directory.resolve(tempName);
     SnapshotMeta meta;
@@ -257,19 +269,19 @@ public final class SnapshotFiles {
     return meta;
   }
 
-  /** The writer has ended; what it has not published goes. */
+  /** Ends the current write, and deletes its file if it was not published. */
   synchronized void discard() {
     writing = false;
     if (!closed) {
       try {
         WholeFile.deleteIfThere(disk, directory.resolve(TEMP));
       } catch (IOException e) {
-        warn("what is left of a snapshot that failed goes at the next one", e);
+        warn("cannot delete an incomplete snapshot; will retry at the next snapshot", e);
       }
     }
   }
 
-  /** The directory's lock will be released: from now on nothing in it is changed from here. */
+  /** Stops all changes to the directory. Call this before releasing the directory lock. */
   public void close() {
     synchronized (this) {
       closed = true;
@@ -277,11 +289,11 @@ public final class SnapshotFiles {
     try {
       intake.close();
     } catch (IOException e) {
-      warn("a leader's snapshot that has come by half does not close", e);
+      warn("cannot close a partially received snapshot", e);
     }
   }
 
-  /** No leader sends one now: what has come of it stays on the disk, and takes no memory. */
+  /** Releases the buffer and file handle of an idle transfer. The received data stays on disk. */
   public void rest() {
     intake.rest();
   }
@@ -292,7 +304,7 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Opens one of {@link #kept}; as long as it is open it stays, whatever is published. */
+  /** Opens one of the {@link #kept} snapshots. It is not deleted while the reader is open. */
   public SnapshotReader open(EntryId last, SnapshotPace pace) throws StorageException {
     String name = name(last);
     synchronized (this) {
@@ -310,9 +322,9 @@ public final class SnapshotFiles {
   }
 
   /**
-   * Reads all of one of them, unless this process has done so before.
+   * Verifies an entire snapshot, unless this process has already done so.
    *
-   * @throws IOException if it is not whole
+   * @throws IOException if it is corrupt or unreadable
    */
   public void verify(EntryId last, SnapshotPace pace) throws IOException {
     String name = name(last);
@@ -351,13 +363,13 @@ public final class SnapshotFiles {
     prune();
   }
 
-  /** It was read and is not whole: from now on it counts for nothing (durability P6). */
+  /** Marks a snapshot as corrupt, so that it is no longer used (durability P6). */
   public synchronized void damaged(EntryId last) {
     damaged.add(name(last));
     verified.remove(name(last));
   }
 
-  /** A snapshot that is damaged goes when there are others to start from. */
+  /** Deletes old snapshots. A corrupt snapshot is deleted only once a newer usable one exists. */
   private synchronized void prune() {
     if (closed) {
       return;
@@ -373,7 +385,7 @@ public final class SnapshotFiles {
           damaged.remove(name);
           verified.remove(name);
         } catch (IOException e) {
-          warn("an old snapshot cannot be removed: it is tried again at the next one", e);
+          warn("cannot delete an old snapshot; will retry at the next snapshot", e);
         }
       }
     }

@@ -11,16 +11,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at the snapshots of a node's directory, and changes nothing: for tools. A snapshot's file
- * never changes, so the node may run. Safe from any thread; blocks in the disk.
+ * Read-only access to a directory's snapshots, for tools. Snapshot files are immutable, so the node
+ * may be running. Thread-safe; calls block on disk I/O.
  */
 public final class SnapshotInspector {
   /**
-   * One of them.
+   * An inspected snapshot.
    *
-   * @param last as its name says it
-   * @param meta what it stands for; null if its beginning cannot be read
-   * @param damage why it is not whole, as far as it was read; null if nothing says so
+   * @param last its last entry, according to the file name
+   * @param meta its metadata, or null if the first chunk is unreadable
+   * @param damage a description of the corruption, or null if none was found in the part read
    */
   public record Found(
       EntryId last, long bytes, @Nullable SnapshotMeta meta, @Nullable String damage) {}
@@ -28,9 +28,9 @@ public final class SnapshotInspector {
   private SnapshotInspector() {}
 
   /**
-   * All snapshots of a directory, newest first.
+   * Lists a directory's snapshots, newest first.
    *
-   * @param verifies whether each is read to its end, or only its beginning
+   * @param verifies whether to verify each entire file rather than only its first chunk
    * @throws StorageException if the directory cannot be listed
    */
   public static List<Found> look(Path directory, boolean verifies) throws StorageException {

@@ -12,13 +12,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** The payloads of a snapshot's first and last chunk. */
+/** Encodes the payloads of a snapshot's metadata and footer chunks. */
 final class SnapshotMetadataCodec {
   private static final int META_BYTES = 4 + 5 * 8 + 2 * 4;
 
   private SnapshotMetadataCodec() {}
 
-  /** How much a snapshot holds; its last chunk says it. */
+  /** The section sizes stored in the footer. */
   record Totals(long sessionBytes, long stateBytes) {
     byte[] encode() {
       byte[] bytes = new byte[16];
@@ -55,7 +55,7 @@ final class SnapshotMetadataCodec {
     }
     int level = in.getInt();
     if (level < 1) {
-      throw new IOException("it needs feature level " + level + ", which there is not");
+      throw new IOException("the snapshot needs feature level " + level + ", which is invalid");
     }
     if (level > Membership.FEATURE_LEVEL) {
       NewerFormatException newer = new NewerFormatException("it", level);
@@ -76,12 +76,18 @@ final class SnapshotMetadataCodec {
             && changed.term() <= last.term();
     if (!sane) {
       throw new IOException(
-          "it stands for " + last + " at " + time + " ns with the membership of " + changed);
+          "invalid snapshot metadata: last entry "
+              + last
+              + ", time "
+              + time
+              + " ns, membership entry "
+              + changed);
     }
     Membership founding = membership(in);
     MembershipAt newest = new MembershipAt(changed, membership(in));
     if (in.hasRemaining()) {
-      throw new StorageException(new NewerFormatException("what stands behind its memberships"));
+      throw new StorageException(
+          new NewerFormatException("extra data after the snapshot's memberships"));
     }
     return new SnapshotMeta(id, last, time, founding, newest);
   }
@@ -89,14 +95,14 @@ final class SnapshotMetadataCodec {
   private static Membership membership(ByteBuffer in) throws IOException {
     int length = in.remaining() < 4 ? -1 : in.getInt();
     if (length < 0 || length > in.remaining()) {
-      throw new IOException("a membership in it has " + length + " bytes");
+      throw new IOException("invalid membership length " + length + " in the snapshot");
     }
     ByteBuffer record = in.slice(in.position(), length).order(ByteOrder.LITTLE_ENDIAN);
     in.position(in.position() + length);
     try {
       return Membership.decode(record);
     } catch (IllegalArgumentException e) {
-      throw new IOException("a membership in it cannot be read: " + e.getMessage(), e);
+      throw new IOException("cannot decode a membership in the snapshot: " + e.getMessage(), e);
     }
   }
 }

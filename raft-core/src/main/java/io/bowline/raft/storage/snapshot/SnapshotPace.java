@@ -2,15 +2,18 @@ package io.bowline.raft.storage.snapshot;
 
 import java.io.IOException;
 
-/** Hears how much of a snapshot was written or read: it may slow that down, or end it. */
+/**
+ * A progress callback for snapshot I/O. It can throttle the I/O by blocking, or abort it by
+ * throwing.
+ */
 public interface SnapshotPace {
-  /** Nobody does. */
+  /** A callback that never throttles. */
   SnapshotPace FREE = bytes -> {};
 
   /**
-   * So many bytes more; called on the thread that writes or reads.
+   * Reports that {@code bytes} more were written or read. Called on the thread that does the I/O.
    *
-   * @throws IOException ends it
+   * @throws IOException to abort the operation
    */
   void moved(int bytes) throws IOException;
 }

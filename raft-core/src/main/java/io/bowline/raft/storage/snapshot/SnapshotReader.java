@@ -18,9 +18,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot that is being read, front to back: first {@link #sessions}, then {@link #state}. Each
- * chunk is checked before a byte of it is handed out, and the end of the state is one only if the
- * footer agrees. One thread at a time.
+ * Reads a snapshot sequentially: first {@link #sessions}, then {@link #state}. Each chunk is
+ * verified before any of its bytes are returned, and the state stream ends normally only if the
+ * footer matches. Not thread-safe.
  */
 public final class SnapshotReader implements Closeable {
   private final String name;
@@ -32,7 +32,7 @@ public final class SnapshotReader implements Closeable {
   private final ByteBuffer chunk;
   private final SnapshotMeta meta;
 
-  /** The chunk whose payload remains in the buffer. */
+  /** The header of the chunk in the buffer. */
   private SnapshotChunkHeader at;
 
   private long sessionBytes;
@@ -59,48 +59,49 @@ public final class SnapshotReader implements Closeable {
     }
   }
 
-  /** What the snapshot stands for. */
+  /** Returns the snapshot's metadata. */
   public SnapshotMeta meta() {
     return meta;
   }
 
-  /** Of the whole file. */
+  /** Returns the file size in bytes. */
   public long bytes() {
     return fileBytes;
   }
 
-  /** Up to where it was read. */
+  /** Returns the file offset up to which the snapshot has been read. */
   public long position() {
     return at.end();
   }
 
-  /** Why the file is not whole; null as long as nothing says so. What a reader throws is this. */
+  /** Returns the corruption error that a read has thrown, or null if none was found so far. */
   public @Nullable IOException damage() {
     return damage;
   }
 
-  /** The sessions. */
+  /** Returns the stream of client session data. */
   public InputStream sessions() {
     return new Section(Kind.SESSIONS);
   }
 
-  /**
-   * By which the state was written: {@link SnapshotCompression#code}. What is left of the sessions
-   * is passed over.
-   */
+  /** Returns the state's {@link SnapshotCompression#code}. Skips any unread session data. */
   public int compression() throws IOException {
     return new Section(Kind.STATE).reach() ? at.compression() : 0;
   }
 
-  /** The state machine's state as it is stored; what is left of the sessions is passed over. */
+  /**
+   * Returns the state machine's data as stored, without decompressing it. Skips any unread session
+   * data.
+   */
   public InputStream state() {
     return new Section(Kind.STATE);
   }
 
   /**
-   * The chunk that begins at that offset, as it stands in the file, to be sent; nothing at the end.
+   * Returns the raw chunk at {@code offset} for sending, or an empty payload at the end of the
+   * file.
    *
-   * @throws IOException if none begins there, or it is not whole: what rotted here is not sent
+   * @throws IOException if no intact chunk starts there, so that corruption is never sent
    */
   public Payload chunk(long offset) throws IOException {
     if (offset == fileBytes) {
@@ -110,12 +111,13 @@ public final class SnapshotReader implements Closeable {
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     SnapshotChunkHeader read = SnapshotChunkHeader.decode(in, file.read(in, offset), offset, crc);
     if (!read.id().equals(meta.id())) {
-      throw new IOException(name + ": the chunk at byte " + offset + " is of another one");
+      throw new IOException(
+          name + ": the chunk at byte " + offset + " belongs to another snapshot");
     }
     return Payload.of(bytes, 0, (int) (read.end() - offset));
   }
 
-  /** Reads to the end: whether all of it is whole. */
+  /** Reads and verifies all remaining chunks. */
   void verify() throws IOException {
     while (at.kind() != Kind.END) {
       advance();
@@ -130,7 +132,11 @@ public final class SnapshotReader implements Closeable {
             && at.kind().compareTo(before.kind()) >= 0
             && (at.kind() != before.kind() || at.compression() == before.compression());
     if (!follows) {
-      throw damaged(new IOException("the chunk at byte " + at.position() + " is of another one"));
+      throw damaged(
+          new IOException(
+              "the chunk at byte "
+                  + at.position()
+                  + " is out of order or belongs to another snapshot"));
     }
     if (at.kind() == Kind.SESSIONS) {
       sessionBytes += at.payloadBytes();
@@ -145,7 +151,8 @@ public final class SnapshotReader implements Closeable {
     SnapshotMetadataCodec.Totals totals = SnapshotMetadataCodec.Totals.decode(chunk);
     SnapshotMetadataCodec.Totals seen = new SnapshotMetadataCodec.Totals(sessionBytes, stateBytes);
     if (!totals.equals(seen) || at.end() != fileBytes) {
-      throw damaged(new IOException("it holds " + seen + ", its footer says " + totals));
+      throw damaged(
+          new IOException("the file contains " + seen + ", but its footer records " + totals));
     }
   }
 
@@ -168,7 +175,7 @@ public final class SnapshotReader implements Closeable {
     if (NewerFormatException.caused(cause)) {
       return new StorageException(name + ": " + cause.getMessage(), cause);
     }
-    damage = new StorageException(name + " is not whole: " + cause.getMessage(), cause);
+    damage = new StorageException(name + " is corrupt: " + cause.getMessage(), cause);
     return damage;
   }
 
@@ -188,7 +195,7 @@ public final class SnapshotReader implements Closeable {
       this.kind = kind;
     }
 
-    /** Whether a byte of this part remains. */
+    /** Advances to this section's next unread byte; returns false at the end of the section. */
     private boolean reach() throws IOException {
       while (at.kind().compareTo(kind) < 0 || (at.kind() == kind && !chunk.hasRemaining())) {
         if (closed) {

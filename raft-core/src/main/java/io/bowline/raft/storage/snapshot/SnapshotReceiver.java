@@ -15,14 +15,14 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's snapshot on its way to this disk, one at a time, chunk by chunk. What has arrived
- * stays over a restart, for that snapshot alone: another one begins anew. {@link #store} and {@link
- * #complete} are called one after the other; they block in the disk.
+ * Writes a snapshot from the leader to disk, chunk by chunk. A partial transfer resumes after a
+ * restart, but is discarded if a different snapshot arrives. {@link #store} and {@link #complete}
+ * block on disk I/O and must not run concurrently.
  */
 final class SnapshotReceiver {
   static final String TEMP = "received.tmp";
 
-  /** The bytes that have come, in a file that is open. */
+  /** A transfer in progress and its open file. */
   private static final class Arriving {
     final SnapshotId id;
     final EntryId last;
@@ -36,13 +36,16 @@ final class SnapshotReceiver {
       this.file = file;
     }
 
-    /** Where the chunk ends that the buffer begins with; 0 if it is none of this snapshot. */
+    /**
+     * Returns the end offset of the buffered chunk, or 0 if it is not a valid chunk of this
+     * snapshot.
+     */
     long end(int found) {
       try {
         SnapshotChunkHeader read = SnapshotChunkHeader.decode(chunk, found, offset, new CRC32C());
         return read.id().equals(id) ? read.end() : 0;
       } catch (IOException e) {
-        return 0; // it comes again
+        return 0; // the leader resends it
       }
     }
   }
@@ -55,7 +58,7 @@ final class SnapshotReceiver {
   private @Nullable SnapshotMeta complete;
   private boolean publishing;
 
-  /** All of it was here, and was not whole when it was read back. */
+  /** The last snapshot that was fully received but could not be published. */
   private @Nullable SnapshotId refused;
 
   SnapshotReceiver(SnapshotFiles files, Disk disk, Path directory) {
@@ -65,7 +68,7 @@ final class SnapshotReceiver {
     this.path = directory.resolve(TEMP);
   }
 
-  /** {@link SnapshotFiles#store}. */
+  /** Implements {@link SnapshotFiles#store}. */
   synchronized long store(Message.SnapshotChunk sent, SnapshotPace pace) throws StorageException {
     if (isComplete(sent.id())) {
       return sent.size();
@@ -86,7 +89,7 @@ final class SnapshotReceiver {
       return into.offset;
     } catch (IOException e) {
       close();
-      throw StorageException.of("a leader's snapshot of " + sent.last() + " cannot be kept", e);
+      throw StorageException.of("cannot store the leader's snapshot at " + sent.last(), e);
     }
   }
 
@@ -94,7 +97,7 @@ final class SnapshotReceiver {
     return complete != null && complete.id().equals(id);
   }
 
-  /** Goes on where an earlier process was, as far as all of it is whole; or begins anew. */
+  /** Resumes from the intact prefix of an existing partial file, or starts a new file. */
   private Arriving begin(Message.SnapshotChunk sent, SnapshotPace pace) throws IOException {
     close();
     complete = null;
@@ -117,8 +120,8 @@ final class SnapshotReceiver {
     while (end > found.offset) {
       int length = (int) (end - found.offset);
       pace.moved(length);
-      // durability D-h: it was read, perhaps from the page cache, and a force that failed before
-      // left it there for clean
+      // Rewrite the chunk: after a failed fsync it may exist only in the page cache, marked clean
+      // (durability D-h).
       found.file.write(found.chunk.slice(0, length), found.offset);
       found.offset = end;
       end = found.end(found.file.read(found.chunk.clear(), end));
@@ -132,7 +135,7 @@ final class SnapshotReceiver {
     return null;
   }
 
-  /** {@link SnapshotFiles#complete}. */
+  /** Implements {@link SnapshotFiles#complete}. */
   @Nullable SnapshotMeta complete(SnapshotId id, SnapshotPace pace) {
     synchronized (this) {
       Arriving all = arriving;
@@ -146,7 +149,7 @@ final class SnapshotReceiver {
       force();
       published = files.publish(TEMP, pace);
     } catch (IOException e) {
-      files.warn("a leader's snapshot did not arrive whole: it is asked for again", e);
+      files.warn("cannot verify or publish the leader's snapshot; requesting it again", e);
     } finally {
       synchronized (this) {
         publishing = false;
@@ -157,7 +160,10 @@ final class SnapshotReceiver {
     return published;
   }
 
-  /** One that fails is not tried again: it could succeed without writing (durability D-e). */
+  /**
+   * A failed fsync is not retried, because the retry could succeed without writing (durability
+   * D-e).
+   */
   private synchronized void force() throws IOException {
     Arriving all = arriving;
     try {
@@ -169,7 +175,7 @@ final class SnapshotReceiver {
     }
   }
 
-  /** This node's own state has come so far: what a leader began to send before is not needed. */
+  /** Discards a partial transfer that the local snapshot at {@code own} has made unnecessary. */
   synchronized void outdated(EntryId own) {
     Arriving begun = arriving;
     if (!publishing && (begun == null || begun.last.index() <= own.index())) {
@@ -177,23 +183,23 @@ final class SnapshotReceiver {
         close();
         WholeFile.deleteIfThere(disk, path);
       } catch (IOException e) {
-        files.warn("what is left of a leader's snapshot goes later", e);
+        files.warn("cannot delete a partially received snapshot; will retry", e);
       }
     }
   }
 
-  /** {@link SnapshotFiles#rest}; one that is being published is forced first. */
+  /** Implements {@link SnapshotFiles#rest}. A file being published stays open for its fsync. */
   synchronized void rest() {
     if (!publishing) {
       try {
         close();
       } catch (StorageException e) {
-        files.warn("a leader's snapshot that has come by half does not close", e);
+        files.warn("cannot close a partially received snapshot", e);
       }
     }
   }
 
-  /** What has come stays, and nothing is open. */
+  /** Closes the file, keeping the received data on disk. */
   synchronized void close() throws StorageException {
     Arriving open = arriving;
     arriving = null;
@@ -202,7 +208,7 @@ final class SnapshotReceiver {
         open.file.close();
       }
     } catch (IOException e) {
-      throw StorageException.of(path + " does not close", e);
+      throw StorageException.of("cannot close " + path, e);
     }
   }
 }

@@ -15,9 +15,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot that is being written: first {@link #sessions}, then {@link #state}, then {@link
- * #publish}. Before that it has no name that counts, and {@link #close} leaves nothing of it. One
- * thread at a time.
+ * Writes a snapshot to a temporary file: first {@link #sessions}, then {@link #state}, then {@link
+ * #publish}. Calling {@link #close} without publishing deletes the file. Not thread-safe.
  */
 public final class SnapshotWriter implements Closeable {
   private static final long ROOM_ASKED_BYTES = 16 << 20;
@@ -28,7 +27,7 @@ public final class SnapshotWriter implements Closeable {
   private final SnapshotPace pace;
   private final CRC32C crc = new CRC32C();
 
-  /** Room for the header, and the payload so far. */
+  /** The current chunk: space for its header, followed by the payload so far. */
   private final ByteBuffer chunk = DiskFile.memory(SnapshotChunkHeader.MOST_BYTES);
 
   private long position;
@@ -50,25 +49,25 @@ public final class SnapshotWriter implements Closeable {
     write(Kind.META, SnapshotMetadataCodec.encode(meta));
   }
 
-  /** What the snapshot stands for. */
+  /** Returns the snapshot's metadata. */
   public SnapshotMeta meta() {
     return meta;
   }
 
-  /** Written so far. */
+  /** Returns the number of bytes written so far. */
   public long bytes() {
     return position;
   }
 
-  /** Where the sessions go; it ends when the next part begins. */
+  /** Returns the stream for client session data. It ends when the next section starts. */
   public OutputStream sessions() throws IOException {
     return begin(Kind.SESSIONS);
   }
 
   /**
-   * Where the state machine's state goes; closed, or ended by {@link #publish}.
+   * Returns the stream for the state machine's data. It ends when closed, or on {@link #publish}.
    *
-   * @param compression by which it comes: {@link SnapshotCompression#code}
+   * @param compression the {@link SnapshotCompression#code} of the data that the caller writes
    */
   public OutputStream state(int compression) throws IOException {
     stateCompression = compression;
@@ -78,7 +77,8 @@ public final class SnapshotWriter implements Closeable {
   private OutputStream begin(Kind kind) throws IOException {
     endSection();
     if (kind.compareTo(reached) <= 0) {
-      throw new IllegalStateException(kind + " comes once, and not behind " + reached);
+      throw new IllegalStateException(
+          "cannot start snapshot section " + kind + " after " + reached);
     }
     reached = kind;
     Section begun = new Section(kind);
@@ -95,10 +95,10 @@ public final class SnapshotWriter implements Closeable {
   }
 
   /**
-   * Makes the snapshot durable, reads all of it back and gives it its name, durably (durability
-   * F7): what has a name was whole on the disk.
+   * Fsyncs the snapshot, reads it back to verify it, and durably renames it into place (durability
+   * F7).
    *
-   * @throws StorageException if it is not the newest snapshot now; nothing is left of it
+   * @throws StorageException if any step fails; the temporary file is deleted
    */
   public void publish() throws StorageException {
     try {
@@ -116,7 +116,8 @@ public final class SnapshotWriter implements Closeable {
 
   private void write(Kind kind, byte[] payload) throws IOException {
     if (payload.length > chunk.remaining()) {
-      throw new IOException("a record of " + payload.length + " bytes is over what a chunk holds");
+      throw new IOException(
+          "a record of " + payload.length + " bytes does not fit into a snapshot chunk");
     }
     chunk.put(payload);
     writeChunk(kind);
@@ -134,7 +135,7 @@ public final class SnapshotWriter implements Closeable {
       chunk.put((byte) 0);
     }
     if (position % ROOM_ASKED_BYTES + whole > ROOM_ASKED_BYTES) {
-      files.requireRoom(whole); // it may be larger than the one before
+      files.requireRoom(whole); // this snapshot may be larger than the previous one
     }
     file.write(chunk.slice(0, whole), position);
     position += whole;
@@ -150,17 +151,17 @@ public final class SnapshotWriter implements Closeable {
     }
   }
 
-  /** Leaves nothing of a snapshot that was not published. */
+  /** Deletes the snapshot unless it was published. Idempotent. */
   @Override
   public void close() {
     if (closed) {
-      return; // another one may be written by now
+      return; // another writer may be using the temporary file by now
     }
     closed = true;
     try {
       end();
     } catch (IOException e) {
-      files.warn("a snapshot file that is given up does not close", e);
+      files.warn("cannot close an abandoned snapshot file", e);
     }
     files.discard();
   }
@@ -178,11 +179,11 @@ public final class SnapshotWriter implements Closeable {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // this very part
+    @SuppressWarnings("ReferenceEquality") // compares section identity
     public void write(byte[] bytes, int offset, int length) throws IOException {
       Objects.checkFromIndexSize(offset, length, bytes.length);
       if (open != this) {
-        throw new IOException("this part of the snapshot has ended: nothing is added to it");
+        throw new IOException("cannot write to a snapshot section that has ended");
       }
       int from = offset;
       int left = length;
@@ -210,7 +211,7 @@ public final class SnapshotWriter implements Closeable {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // this very part
+    @SuppressWarnings("ReferenceEquality") // compares section identity
     public void close() throws IOException {
       if (open == this) {
         endSection();

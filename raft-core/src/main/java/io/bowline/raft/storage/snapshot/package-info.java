@@ -1,6 +1,6 @@
 /**
- * A group's snapshots on disk (docs/design/formats.md): written, received from a leader, and read.
- * Uses {@code model} and {@code disk}. Begin with {@code SnapshotFiles}.
+ * Writes, receives and reads a group's snapshot files (docs/design/formats.md). Depends on {@code
+ * model} and {@code disk}. Start with {@code SnapshotFiles}.
  */
 @NullMarked
 package io.bowline.raft.storage.snapshot;

@@ -31,9 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Identity, peers and ballot by themselves: all comes back, and each byte and length is looked at.
- */
+/** Tests encoding and validation of the identity, peers and ballot files. */
 class DirectoryFilesTest {
   private static final Path FILE = Path.of("/file");
   private static final Incarnation OWN = Fixture.SELF.incarnation();
@@ -59,7 +57,7 @@ class DirectoryFilesTest {
           new Ballot(3, Fixture.OTHER),
           new LogRecoveryHints(11, 12, new EntryId(13, 2), 14, 15));
 
-  /** With that number there, and the checksum at its end made right. */
+  /** Returns a copy with one int replaced and the trailing checksum recomputed. */
   private static byte[] with(byte[] whole, int at, int value) {
     byte[] bytes = whole.clone();
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).putInt(at, value);
@@ -67,7 +65,7 @@ class DirectoryFilesTest {
     return bytes;
   }
 
-  /** Each way to cut it short, and one flipped bit in each byte. */
+  /** Returns every truncation of the file, and a copy with a flipped bit for every byte. */
   private static List<byte[]> spoilt(byte[] whole) {
     List<byte[]> all = new ArrayList<>();
     for (int at = 0; at < whole.length; at++) {
@@ -123,8 +121,8 @@ class DirectoryFilesTest {
     for (byte[] bytes : spoilt(slot())) {
       assertThat(slot(bytes, 1)).isNull();
     }
-    assertThat(slot(slot(), 0)).as("in the other one's place").isNull();
-    assertThat(slot(with(slot(), 0, 1), 1)).as("of another kind").isNull();
+    assertThat(slot(slot(), 0)).as("slot in the wrong position").isNull();
+    assertThat(slot(with(slot(), 0, 1), 1)).as("wrong magic number").isNull();
   }
 
   @ParameterizedTest
@@ -157,8 +155,8 @@ class DirectoryFilesTest {
     "8, 2, version 2",
     "12, 1, checksum",
     "16, 1, another directory",
-    "52, -1, twice or wrongly",
-    "64, 0, twice or wrongly"
+    "52, -1, duplicate or invalid",
+    "64, 0, duplicate or invalid"
   })
   void peersThatCannotBeAreRefusedWithTheReason(int at, int value, String why) {
     assertThatThrownBy(() -> peers(with(PeersFile.encode(OWN, starts(2)), at, value)))
@@ -167,7 +165,7 @@ class DirectoryFilesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"8, 3, version 3", "12, 1, flags 1", "20, -1, cannot be", "92, -1, cannot be"})
+  @CsvSource({"8, 3, version 3", "12, 1, flags 1", "20, -1, out of range", "92, -1, out of range"})
   void aSlotThatCannotBeIsRefusedWithTheReason(int at, int value, String why) {
     assertThatThrownBy(() -> slot(with(slot(), at, value), 1))
         .isInstanceOf(StorageException.class)

@@ -6,7 +6,7 @@ import io.bowline.raft.storage.StorageOptions;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 
-/** A process of its own that has a directory open until its standard input ends. */
+/** A child process that keeps a directory open until its standard input is closed. */
 final class DirectoryHolder {
   private DirectoryHolder() {}
 
@@ -18,7 +18,7 @@ final class DirectoryHolder {
         place.resume(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, new SplittableRandom(7))) {
       System.out.println("open " + storage.identity().current());
       while (System.in.read() >= 0) {
-        // the test lets go by closing the pipe
+        // Wait for the test to close the pipe.
       }
     }
   }

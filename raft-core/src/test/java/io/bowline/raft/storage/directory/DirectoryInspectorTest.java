@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a tool learns of a directory that nobody has open. */
+/** Tests reading the identity of a stopped node's directory. */
 class DirectoryInspectorTest {
   @TempDir Path temp;
 

@@ -36,7 +36,11 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A directory does not trust its names: locks that are removed, links, who may read. */
+/**
+ * Tests a data directory against deleted locks, symbolic links, loose permissions and interrupts.
+ * Without these guards, two processes could write one log, or a link could cause unrelated files to
+ * be overwritten or deleted.
+ */
 class DirectoryTrustTest {
   @TempDir Path temp;
   private Path directory = Path.of("");
@@ -109,7 +113,7 @@ class DirectoryTrustTest {
     } finally {
       holder.destroyForcibly().waitFor();
     }
-    resume().close(); // the claims went with their process
+    resume().close(); // the locks were released when the process died
   }
 
   @Test
@@ -191,7 +195,7 @@ class DirectoryTrustTest {
   }
 
   @Test
-  @Timeout(60) // a fifo that is opened to be read waits for its writer
+  @Timeout(60) // opening a FIFO for reading blocks until it has a writer
   @Tag("slow")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: runs mkfifo")
   void whatIsNoFileIsRefusedByName() throws Exception {
@@ -242,7 +246,7 @@ class DirectoryTrustTest {
       append(storage, Entries.batch(11, 1, 1, 10));
       assertThat(contents(storage)).hasSize(11);
     }
-    assertThat(Thread.interrupted()).as("the flag of whom it was meant for").isTrue();
+    assertThat(Thread.interrupted()).as("the interrupt flag is preserved").isTrue();
   }
 
   @Test

@@ -22,9 +22,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What an error of the disk is: only a lack goes away by itself (durability D-e). */
+/**
+ * Tests that only resource shortages are retried, and other disk errors are fatal (durability D-e).
+ */
 class DiskErrorTest {
-  /** From a moment on no file can be made. */
+  /** Fails every file creation while {@code failure} is set. */
   private static final class Failing extends ForwardingDisk {
     private @Nullable IOException failure;
 
@@ -50,7 +52,7 @@ class DiskErrorTest {
       storage.onRoom(room::add);
       saveBallot(storage, 1);
       disk.failure = new FileSystemException("x.ready", null, lack);
-      append(storage, Entries.batch(1, 1, 1, 45_000)); // the next segment is prepared behind it
+      append(storage, Entries.batch(1, 1, 1, 45_000)); // triggers preparation of the next segment
       assertThat(room).hasSize(1);
 
       List<@Nullable IOException> done = new ArrayList<>();
@@ -77,7 +79,7 @@ class DiskErrorTest {
       disk.failure = error;
       append(storage, Entries.batch(1, 1, 1, 45_000));
 
-      assertThat(room).as("told as a full disk").isEmpty();
+      assertThat(room).as("reported space shortages").isEmpty();
       IOException told = tryAppend(storage, Entries.batch(2, 1, 1, 10));
       assertThat(told).isInstanceOf(StorageException.class).hasCause(error);
       assertThat(((StorageException) told).retryable()).isFalse();

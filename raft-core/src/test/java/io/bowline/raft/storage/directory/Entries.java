@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Entries for tests, and what they look like when they are read back. */
+/** Builds test entries and formats them for assertions. */
 public final class Entries {
   private Entries() {}
 

@@ -20,13 +20,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The power is cut before each operation of a workload of three group commits, and every subset of
- * the unsynced sectors and directory entries survives in turn: nothing acknowledged is lost, and
- * nothing is there that was never appended.
+ * Cuts the power before each disk operation of a workload, and recovers with every subset of the
+ * unsynced sectors and directory entries. Acknowledged entries must survive, and only appended
+ * entries may appear.
  */
 class EveryCrashTest {
 
-  /** What a run of the workload had reached when it was cut. */
+  /** How far the workload had progressed at the power cut. */
   private static final class Progress {
     private final List<List<String>> states = new ArrayList<>();
     private int acknowledged;
@@ -79,12 +79,12 @@ class EveryCrashTest {
       disk.cutBefore(cut);
       try {
         bootstrap(disk);
-        throw new AssertionError("not cut before " + cut);
+        throw new AssertionError("expected a power cut before operation " + cut);
       } catch (CrashDisk.PowerCut e) {
         for (CrashDisk after : disk.survivors()) {
           RaftStorage storage = Fixture.on(after).exists() ? resume(after) : bootstrap(after);
           assertThat(recovered(storage)).isEmpty();
-          Fixture.founded(storage); // the power may have been cut in the founding
+          Fixture.founded(storage); // bootstrap may have been interrupted
           saveBallot(storage, 1);
           append(storage, Entries.batch(1, 1, 1, 10));
           assertThat(recovered(resume(after.afterPowerCut(false)))).hasSize(1);
@@ -163,12 +163,12 @@ class EveryCrashTest {
     assertThat(storage.ballot().term())
         .isBetween(progress.ballot, Math.max(1, progress.ballotAsked));
 
-    // durability D-h: all of it is durable before it is used, so the next cut takes nothing of it
+    // Recovered data is durable before use, so a second power cut loses nothing (durability D-h).
     RaftStorage again = resume(disk.afterPowerCut(false), options);
     assertThat(recovered(again)).isEqualTo(found);
     assertThat(again.ballot()).isEqualTo(storage.ballot());
 
-    // and what is appended now survives another cut
+    // New appends must survive another power cut too.
     saveBallot(storage, 5);
     append(storage, Entries.batch(found.size() + 1L, 5, 1, 33));
     List<String> more = recovered(resume(disk.afterPowerCut(false), options));

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A write or a force that fails, and a disk that is full (durability D-e). */
+/** Tests failed writes, failed fsyncs and a full disk (durability D-e). */
 class FailingDiskTest {
   @Test
   void afterAFailedForceNothingIsAcknowledgedAnyMore() throws Exception {
@@ -59,7 +59,7 @@ class FailingDiskTest {
     }
   }
 
-  /** Files can be made again after so many attempts. */
+  /** Reports a full disk after the given number of file creations. */
   private static final class FullDisk extends ForwardingDisk {
     private int creates;
 
@@ -115,7 +115,7 @@ class FailingDiskTest {
     disk.failForce(1);
     tryAppend(storage, Entries.batch(2, 1, 1, 600));
 
-    // the cache shows block 2, the disk has not got it, and a later force would write nothing
+    // Block 2 is only in the page cache, marked clean, so a later fsync would not write it.
     CrashDisk restarted = disk.afterProcessCrash();
     RaftStorage again = resume(restarted);
     assertThat(recovered(again)).containsExactly("1@1:30", "2@1:600");
@@ -162,13 +162,13 @@ class FailingDiskTest {
     append(storage, Entries.batch(1, 1, 10, 3000));
     disk.limitTo(disk.used());
 
-    append(storage, Entries.batch(11, 1, 10, 3000)); // the zeros that are there suffice
+    append(storage, Entries.batch(11, 1, 10, 3000)); // fits into the preallocated space
     assertThat(room).hasSize(1);
     assertThat(room.get(0)).hasMessageContaining("No space left");
 
     List<@Nullable IOException> done = new ArrayList<>();
     storage.append(List.of(Entries.batch(21, 1, 100, 3000)), 0, done::add);
-    assertThat(done).as("waits for room").isEmpty();
+    assertThat(done).as("the append waits for disk space").isEmpty();
     storage.seekRoom();
     assertThat(done).isEmpty();
 
@@ -190,7 +190,7 @@ class FailingDiskTest {
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 10, 3000));
     disk.limitTo(disk.used());
-    append(storage, Entries.batch(11, 1, 5, 3000)); // half of the segment: a next one is prepared
+    append(storage, Entries.batch(11, 1, 5, 3000)); // half full, so the next segment is prepared
     assertThat(room).hasSize(1);
 
     storage.seekRoom();
@@ -204,7 +204,7 @@ class FailingDiskTest {
     assertThat(recovered(resume(disk.afterPowerCut(false), SMALL))).hasSize(25);
   }
 
-  /** Otherwise a node that writes nothing for want of room would never hear that it must end. */
+  /** Otherwise a node that is waiting for disk space would never learn that it must halt. */
   @Test
   void aForceThatFailsWhileRoomIsSoughtEndsTheWaitForRoomAndTheLog() throws Exception {
     CrashDisk disk = new CrashDisk();
@@ -214,7 +214,7 @@ class FailingDiskTest {
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 10, 3000));
     disk.limitTo(disk.used());
-    append(storage, Entries.batch(11, 1, 5, 3000)); // half of the segment: a next one is prepared
+    append(storage, Entries.batch(11, 1, 5, 3000)); // half full, so the next segment is prepared
     assertThat(room).hasSize(1);
 
     disk.limitTo(Long.MAX_VALUE);
@@ -254,7 +254,7 @@ class FailingDiskTest {
 
     try {
       resume(disk);
-      throw new AssertionError("started without room");
+      throw new AssertionError("expected the start to fail on a full disk");
     } catch (StorageException e) {
       assertThat(e).hasMessageContaining("No space left on device");
     }
@@ -275,8 +275,8 @@ class FailingDiskTest {
       assertThat(disk.written() - before).isBetween(400_000L, 420_000L);
     }
 
-    append(storage, Entries.batch(601, 1, 1, 10)); // a small one behind them
-    disk.limitTo(disk.used() + 1_000_000); // less than the reserve that is left to others
+    append(storage, Entries.batch(601, 1, 1, 10)); // a small commit after the large ones
+    disk.limitTo(disk.used() + 1_000_000); // less than the required free space reserve
     List<@Nullable IOException> done = new ArrayList<>();
     storage.append(List.of(Entries.batch(602, 1, 100, 4000)), 0, done::add);
     assertThat(done).isEmpty();

@@ -26,7 +26,7 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** One node's storage over a {@link CrashDisk}. */
+/** Constants and helpers for testing one node's storage, usually on a {@link CrashDisk}. */
 public final class Fixture {
   public static final ClusterId CLUSTER = ClusterId.of("c1");
   public static final GroupId GROUP = GroupId.of("g1");
@@ -70,7 +70,7 @@ public final class Fixture {
         on(disk, options).bootstrap(CLUSTER, GROUP, NODE, INITIAL, new SplittableRandom(1)));
   }
 
-  /** All of the founding done at once, if it is not done. */
+  /** Completes bootstrap unless it is already complete. */
   public static RaftStorage founded(RaftStorage storage) throws StorageException {
     if (!storage.identity().founding().isComplete()) {
       storage.saveFounding(Founding.complete(record(storage)));
@@ -78,7 +78,7 @@ public final class Fixture {
     return storage;
   }
 
-  /** A founding record that names it and another one. */
+  /** Returns a bootstrap record with this replica and {@link #OTHER}. */
   public static Membership record(RaftStorage storage) {
     return INITIAL
         .naming(NODE, storage.identity().incarnation())
@@ -94,7 +94,7 @@ public final class Fixture {
     return on(disk, options).resume(CLUSTER, GROUP, NODE, random);
   }
 
-  /** Appends; what the completion said. */
+  /** Appends the batches; returns the failure, or null on success. */
   public static @Nullable IOException tryAppend(RaftStorage storage, EntryBatch... batches) {
     List<@Nullable IOException> results = new ArrayList<>();
     storage.append(List.of(batches), 0, results::add);
@@ -129,7 +129,7 @@ public final class Fixture {
     assertThat(results).containsExactly((IOException) null);
   }
 
-  /** The whole log, each entry as {@code index@term:length}, read in pieces; checks its shape. */
+  /** Reads the entire log as {@code index@term:length} strings, checking that it has no gaps. */
   public static List<String> contents(RaftStorage storage) throws StorageException {
     List<String> all = new ArrayList<>();
     EntryId last = EntryId.ZERO;
@@ -144,7 +144,7 @@ public final class Fixture {
     }
   }
 
-  /** The same of a storage that was just opened: its shape agrees with its entries. */
+  /** Like {@link #contents}, and also checks that the recovered log summary matches the entries. */
   public static List<String> recovered(RaftStorage storage) throws StorageException {
     List<String> all = contents(storage);
     List<String> ids = new ArrayList<>();

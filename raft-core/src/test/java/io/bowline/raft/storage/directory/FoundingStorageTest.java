@@ -29,9 +29,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/**
- * Identity and peers of a directory: founding, starts, fences (identity 1 to 12, durability F0).
- */
+/** Tests the storage of bootstrap state, boot IDs and fences (identity 1 to 12, durability F0). */
 class FoundingStorageTest {
   private static final Path IDENTITY = DIRECTORY.resolve(IdentityFile.NAME);
   private static final Path PEERS = DIRECTORY.resolve(PeersFile.NAME);
@@ -40,12 +38,14 @@ class FoundingStorageTest {
     return Fixture.on(disk).bootstrap(CLUSTER, GROUP, NODE, INITIAL, new SplittableRandom(1));
   }
 
-  /** A step of a story that may be cut at each change of the disk. */
+  /** A storage operation to interrupt with a power cut. */
   private interface Step {
     void of(RaftStorage storage) throws StorageException;
   }
 
-  /** What each survivor of a power cut in that step holds, however it was cut. */
+  /**
+   * Cuts the power at each disk operation of the step, and returns the distinct recovered states.
+   */
   private static Set<String> afterEachCut(Step step) throws StorageException {
     TreeSet<String> seen = new TreeSet<>();
     CrashDisk whole = new CrashDisk();
@@ -61,7 +61,7 @@ class FoundingStorageTest {
         step.of(storage);
         ended = true;
       } catch (CrashDisk.PowerCut e) {
-        // what is left is looked at below
+        // Expected; the resulting state is checked below.
       }
       for (boolean survives : new boolean[] {true, false}) {
         String found = held(disk.afterPowerCut(survives));
@@ -119,13 +119,13 @@ class FoundingStorageTest {
     saveBallot(storage, 3);
     disk.spoil(IDENTITY, old);
     assertThatThrownBy(() -> resume(disk.afterProcessCrash()))
-        .hasMessageContaining("is fenced: it holds a ballot of term 3, but its founding is FRESH")
+        .hasMessageContaining("is fenced: it holds term 3, but its bootstrap state is FRESH")
         .hasMessageContaining("docs/operations/copies.md");
 
     append(storage, Entries.batch(1, 3, 1, 10));
     disk.spoil(IDENTITY, old);
     assertThatThrownBy(() -> resume(disk.afterProcessCrash()))
-        .hasMessageContaining("a ballot of term 3 and entries");
+        .hasMessageContaining("holds term 3 and entries");
   }
 
   @Test

@@ -32,8 +32,8 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 /**
- * The files of a small storage, byte for byte (docs/design/formats.md): whoever changes the format
- * sees it here, and old files stay readable. {@code -Dgolden=rewrite} writes them anew.
+ * Compares storage files byte for byte with golden files, to catch format changes and keep old
+ * files readable (docs/design/formats.md). {@code -Dgolden=rewrite} regenerates them.
  */
 class GoldenFilesTest {
   private static final Path GOLDEN = Path.of("src/test/resources/golden/storage");
@@ -49,7 +49,7 @@ class GoldenFilesTest {
               "segment-sealed", segment(1),
               "segment-open", segment(2)));
 
-  /** A storage with a block of each kind, and a second start that sealed its segment. */
+  /** Writes append, overwrite and sync blocks, then restarts to seal the segment. */
   private static CrashDisk twoStarts() throws StorageException {
     CrashDisk disk = new CrashDisk();
     RandomGenerator random = counter();
@@ -109,7 +109,6 @@ class GoldenFilesTest {
     assertThat(dump).as(golden.toString()).isEqualTo(Files.readString(golden));
   }
 
-  /** docs/design/formats.md. */
   @Test
   void aSnapshotIsTheGoldenOneAndIsReadBack() throws Exception {
     CrashDisk disk = new CrashDisk();
@@ -143,11 +142,11 @@ class GoldenFilesTest {
         .containsExactly("1@1:0", "2@1:5", "3@1:16", "4@2:600", "5@2:600");
     assertThat(storage.ballot().term()).isEqualTo(2);
     assertThat(storage.identity().startCounter()).isEqualTo(3);
-    assertThat(storage.log().memberships()).isEmpty(); // its entry was overwritten
+    assertThat(storage.log().memberships()).isEmpty(); // the membership entry was overwritten
     assertThat(storage.report().blocks()).isEqualTo(4);
   }
 
-  /** Lines of 16 bytes; the ones of zeros are left out. */
+  /** Formats a hex dump with 16 bytes per line, omitting all-zero lines. */
   private static String dump(byte[] bytes) {
     HexFormat hex = HexFormat.of().withDelimiter(" ");
     StringBuilder text = new StringBuilder();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Looks into the files of a stopped node say what its next start will find. */
+/** Tests that the offline inspectors report what the next start would find. */
 class InspectorsTest {
   @TempDir Path directory;
 

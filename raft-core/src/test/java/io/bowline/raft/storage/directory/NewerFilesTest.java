@@ -28,14 +28,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A file that a newer version has written stops the start, is no damage, and stays as it is. */
+/**
+ * Tests that a file from a newer release prevents startup, is not reported as corrupt, and is left
+ * unchanged.
+ */
 class NewerFilesTest {
   private static final String SNAPSHOT =
       "snapshots/00000000000000000005-00000000000000000003.snapshot";
 
   private final CrashDisk disk = new CrashDisk();
 
-  /** Of the only voter, with an older snapshot and the whole log: it could do without much. */
+  /**
+   * Creates a sole voter with two snapshots and a complete log, which would tolerate some corrupt
+   * files.
+   */
   @BeforeEach
   void write() throws IOException {
     Membership alone = Membership.of(Member.voter(Fixture.NODE, "localhost:1"));
@@ -52,7 +58,10 @@ class NewerFilesTest {
     }
   }
 
-  /** A checksum at -1 is the file's last four bytes; at -2 the last of the size at byte 12. */
+  /**
+   * Checksum offset -1 means the end of the file; -2 means the end according to the size field at
+   * byte 12.
+   */
   @ParameterizedTest
   @CsvSource({
     "identity, -2",

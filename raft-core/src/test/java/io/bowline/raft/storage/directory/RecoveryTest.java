@@ -33,7 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An operator's recovery keeps what it says, refuses what it must, and survives each crash. */
+/** Tests forced recovery: which entries it keeps, when it is refused, and its crash safety. */
 class RecoveryTest {
   private static final RecoveryWish ALL = wish(false, "", 0);
   private static final Path OTHER = Path.of("/data/n2");
@@ -129,12 +129,12 @@ class RecoveryTest {
 
   @Test
   void damageIsGivenUpOnlyByTheRangeThatWasNamed() throws IOException {
-    isRefused(wish(false, "4-9", 0), Reason.NOT_DAMAGED, "leave --give-up 4-9 out");
+    isRefused(wish(false, "4-9", 0), Reason.NOT_DAMAGED, "omit --give-up 4-9");
     survivor.flip(segment(2), IN_A_PAYLOAD);
 
     isRefused(ALL, Reason.DAMAGED, "index 4 is faulty");
     isRefused(wish(false, "4-4", 0), Reason.DAMAGED, "--give-up 4-9");
-    isRefused(wish(false, "4-9", 5), Reason.STATE_AHEAD, "whole up to 3@3");
+    isRefused(wish(false, "4-9", 5), Reason.STATE_AHEAD, "intact up to 3@3");
     recovers(wish(false, "4-9", 3), 4, 5);
   }
 
@@ -222,7 +222,7 @@ class RecoveryTest {
     SegmentedStorage place = new SegmentedStorage(disk, OTHER, SMALL, Runnable::run);
     SplittableRandom random = new SplittableRandom(2);
     place.bootstrap(CLUSTER, GROUP, Fixture.OTHER.id(), Fixture.INITIAL, random).close();
-    isRefused(shown, Reason.NO_SURVIVOR, OTHER + " of none");
+    isRefused(shown, Reason.NO_SURVIVOR, OTHER + " has none");
     try (RaftStorage other = place.resume(CLUSTER, GROUP, Fixture.OTHER.id(), random)) {
       other.saveFounding(survivor.was.founding());
       saveBallot(other, 4);
@@ -237,7 +237,7 @@ class RecoveryTest {
 
     Founding next =
         Recovery.recover(disk, OTHER, ALL, random, survivor.said::add).identity().founding();
-    isRefused(shown, Reason.NO_SURVIVOR, OTHER + " of founding " + next.id());
+    isRefused(shown, Reason.NO_SURVIVOR, OTHER + " has bootstrap ID " + next.id());
   }
 
   @Test
@@ -281,10 +281,10 @@ class RecoveryTest {
           .isInstanceOf(CrashDisk.PowerCut.class);
       for (CrashDisk left : cutOff.someSurvivors(new Random(cut), 2)) {
         String now = opens(left.copy());
-        if (now.contains("`tools recover` was begun")) {
+        if (now.contains("`bowline recover` did not finish")) {
           asked++;
           assertThatThrownBy(() -> Renewal.renew(left, DIRECTORY, new SplittableRandom(1)))
-              .hasMessageContaining("`tools recover` was begun");
+              .hasMessageContaining("`bowline recover` did not finish");
         } else if (!now.equals(before)) {
           survivor.isRecovered(left.copy(), entry);
         }
@@ -295,7 +295,7 @@ class RecoveryTest {
     assertThat(asked).isPositive();
   }
 
-  /** What a start finds, or why it refuses. */
+  /** Returns the state that a start recovers, or its error message. */
   private static String opens(CrashDisk on) {
     try (RaftStorage storage = resume(on, SMALL)) {
       return storage.identity().founding().id() + " " + storage.ballot() + " " + storage.log();

@@ -27,14 +27,17 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** A directory gets a new incarnation, keeps its log, and brings it to no other founding. */
+/**
+ * Tests that renewal assigns a new incarnation and keeps the log, which stays bound to its
+ * bootstrap ID.
+ */
 class RenewalTest {
   private static final List<String> LOG = List.of("1@1:100", "2@1:100", "3@2:100");
 
   private final CrashDisk disk = new CrashDisk();
   private final SplittableRandom random = new SplittableRandom(26);
 
-  /** Has voted in a later term than that of its last entry. */
+  /** Creates a member that has voted in a later term than that of its last entry. */
   private RaftStorage member() throws StorageException {
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 2);
@@ -116,7 +119,7 @@ class RenewalTest {
     Membership other = Fixture.record(storage).naming(Fixture.NODE, new Incarnation(1, 1));
 
     assertThatThrownBy(() -> storage.saveFounding(Founding.complete(other)))
-        .hasMessageContaining("its log is of founding " + was.founding().id());
+        .hasMessageContaining("the log belongs to bootstrap ID " + was.founding().id());
     storage.saveFounding(was.founding());
     append(storage, Entries.batch(4, 2, 1, 100));
 
@@ -169,7 +172,7 @@ class RenewalTest {
       append(storage, Entries.membership(4, 5, Membership.of(self)));
     }
 
-    isRefused(Reason.ONLY_VOTER, "tools recover");
+    isRefused(Reason.ONLY_VOTER, "bowline recover");
   }
 
   @Test
@@ -191,7 +194,7 @@ class RenewalTest {
             joinsWithItsLog(storage, was);
           }
         } catch (StorageException e) {
-          assertThat(e).hasMessageContaining("`tools renew` was begun");
+          assertThat(e).hasMessageContaining("`bowline renew` did not finish");
           asked++;
         }
         renew(left);

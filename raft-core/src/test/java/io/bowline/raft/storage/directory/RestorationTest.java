@@ -29,7 +29,10 @@ import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/** A backup becomes the directory of a new group, or nothing does. */
+/**
+ * Tests that a restore either creates a complete directory for a new group or leaves nothing
+ * usable.
+ */
 class RestorationTest {
   static final Restoration.Wish WISH =
       new Restoration.Wish(
@@ -41,7 +44,7 @@ class RestorationTest {
 
   RestorationTest() throws IOException {}
 
-  /** Of a snapshot with sessions. */
+  /** Returns a backup of a snapshot that contains sessions. */
   static byte[] backup() throws IOException {
     SnapshotFiles files = Snapshots.on(new CrashDisk());
     Snapshots.publish(files, LAST.index(), 40, 24);
@@ -81,7 +84,7 @@ class RestorationTest {
     assertThatThrownBy(() -> restore(bad, fresh))
         .isInstanceOf(StorageException.class)
         .hasMessageMatching(saying);
-    assertThat(fresh.used()).as("bytes that are left").isZero();
+    assertThat(fresh.used()).as("bytes left on disk").isZero();
   }
 
   @Test
@@ -101,7 +104,7 @@ class RestorationTest {
 
     try (RaftStorage storage = Fixture.resume(disk)) {
       assertThat(storage.log().before())
-          .as("its node halts: no state stands for that")
+          .as("the log starts after the lost snapshot, so the node halts")
           .isEqualTo(LAST);
     }
   }
@@ -123,7 +126,7 @@ class RestorationTest {
     isRefused(Arrays.copyOf(backup, backup.length + 1), ".*fails its checksum.*");
   }
 
-  /** The first field of the snapshot's first chunk, with all three checksums over it mended. */
+  /** Raises the snapshot's feature level and recomputes the three checksums that cover it. */
   @Test
   void soIsOneOfAHigherFeatureLevel() {
     ByteBuffer newer = ByteBuffer.wrap(backup.clone()).order(ByteOrder.LITTLE_ENDIAN);

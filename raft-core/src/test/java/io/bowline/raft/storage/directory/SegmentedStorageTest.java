@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The storage on real files: what a node does with it from one start to the next. */
+/** Tests the single-group storage on real files, across restarts. */
 class SegmentedStorageTest {
   private static final ClusterId CLUSTER = ClusterId.of("c1");
   private static final GroupId GROUP = GroupId.of("g1");
@@ -118,7 +118,7 @@ class SegmentedStorageTest {
     }
   }
 
-  /** What the log's files take, with all zeros in them. */
+  /** Returns the size of the log files, including preallocated space. */
   private long logBytes() throws IOException {
     try (Stream<Path> files = Files.list(directory.resolve("n1/log"))) {
       return files.mapToLong(file -> file.toFile().length()).sum();
@@ -130,12 +130,12 @@ class SegmentedStorageTest {
     byte[] payload = INITIAL.encode();
     try (RaftStorage storage = bootstrap()) {
       ballot(storage, 1);
-      append(storage, Entries.batch(1, 1, 3, 10)); // the next block proves it
+      append(storage, Entries.batch(1, 1, 3, 10)); // the next block records this one as durable
       append(
           storage,
           EntryBatch.builder(new EntryId(4, 1), 1, payload.length, 4000)
               .add(EntryType.MEMBERSHIP, payload)
-              .build()); // nothing proves it: a start copies it
+              .build()); // unproven, so recovery copies it and must index its membership
     }
 
     for (int start = 0; start < 2; start++) {

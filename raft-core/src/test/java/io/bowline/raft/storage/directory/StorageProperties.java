@@ -18,11 +18,11 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Random appends, overwrites, ballots, idle times, restarts, kills and power cuts, against a list:
- * what was acknowledged is there, and nothing is there that was not appended.
+ * Checks random appends, overwrites, votes, idle periods, restarts and crashes against a list
+ * model. Acknowledged entries must survive, and only appended entries may appear.
  */
 class StorageProperties {
-  /** The storage under test, and what it must hold. */
+  /** The storage under test and its expected content. */
   private static final class Run {
     private final SplittableRandom random;
     private final StorageOptions options;
@@ -51,7 +51,7 @@ class StorageProperties {
     }
 
     private RaftStorage resume() throws StorageException {
-      background.clear(); // its tasks died with the process
+      background.clear(); // background tasks die with the process
       return provider().resume(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, random);
     }
 
@@ -110,7 +110,7 @@ class StorageProperties {
       acknowledged = after(batches);
     }
 
-    /** The power is cut somewhere in an append; some of what is unsynced survives. */
+    /** Crashes during an append; a random subset of unsynced changes survives. */
     private void crashInAppend() throws StorageException {
       List<EntryBatch> batches = batches();
       disk.cutBefore(disk.operations() + random.nextInt(4));

@@ -26,8 +26,8 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 
 /**
- * The last member of a group: entries 1 to 9 of term 3, three in a block and a block in a segment,
- * committed up to 5, and a vote in term 4.
+ * The last surviving replica of a group, for recovery tests. It has entries 1 to 9 of term 3 (three
+ * per segment), commit index 5 and a vote in term 4.
  */
 final class Survivor {
   final CrashDisk disk = new CrashDisk();
@@ -65,7 +65,10 @@ final class Survivor {
     return Recovery.recover(on, DIRECTORY, wish, random, said::add);
   }
 
-  /** It opens under a founding of itself alone, and that entry is the last. */
+  /**
+   * Asserts that the directory opens as a new single-member group whose log ends with {@code
+   * entry}.
+   */
   void isRecovered(CrashDisk on, EntryId entry) throws StorageException {
     try (RaftStorage storage = Fixture.resume(on, SMALL)) {
       Identity now = storage.identity();

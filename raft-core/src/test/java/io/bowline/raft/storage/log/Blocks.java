@@ -10,11 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** Finds blocks in a segment's bytes, and spoils them. */
+/** Helpers that locate and corrupt blocks in a segment. */
 final class Blocks {
   private Blocks() {}
 
-  /** All headers at multiples of 512 bytes that are intact. */
+  /** Returns all intact block headers at multiples of 512 bytes. */
   static List<BlockHeader> of(byte[] segment) throws IOException {
     ByteBuffer in = ByteBuffer.wrap(segment).order(ByteOrder.LITTLE_ENDIAN);
     List<BlockHeader> blocks = new ArrayList<>();
@@ -31,7 +31,7 @@ final class Blocks {
     return of(disk.content(Fixture.segment(segment)));
   }
 
-  /** Puts another header into the place of a block's, its checksum right. */
+  /** Overwrites a block header, with a valid checksum. */
   static void replace(CrashDisk disk, long segment, BlockHeader block) {
     Path path = Fixture.segment(segment);
     byte[] bytes = disk.content(path).clone();

@@ -22,11 +22,13 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** A log that begins behind a snapshot, and what each crash on the way leaves (durability D-i). */
+/**
+ * Tests log compaction and restarting the log after a snapshot, including crashes (durability D-i).
+ */
 class CompactionTest {
   private static final int ENTRIES = 300;
 
-  /** Some seven segments of 300 entries, and snapshots at 100 and 200. */
+  /** Creates 300 entries in about seven segments, with snapshots at 100 and 200. */
   private static CrashDisk filled() throws StorageException {
     CrashDisk disk = new CrashDisk();
     try (RaftStorage storage = Fixture.bootstrap(disk, SMALL)) {
@@ -46,7 +48,7 @@ class CompactionTest {
     return files;
   }
 
-  /** The indexes that can be read, which must follow one another, and agree with the shape. */
+  /** Returns the readable indexes, checking that they are contiguous from the start of the log. */
   private static List<Long> indexes(RaftStorage storage) throws StorageException {
     List<Long> all = new ArrayList<>();
     long next = storage.log().before().index() + 1;
@@ -124,7 +126,7 @@ class CompactionTest {
       disk.cutBefore(cut);
       try {
         compact(disk);
-        throw new AssertionError("not cut before " + cut);
+        throw new AssertionError("expected a power cut before operation " + cut);
       } catch (CrashDisk.PowerCut e) {
         for (CrashDisk after : disk.survivors()) {
           cases++;
@@ -146,7 +148,7 @@ class CompactionTest {
     }
   }
 
-  /** Fills what is left of the open file, and half of the next one, which was removed before. */
+  /** Fills the active segment and half of the next one, which is a recycled file. */
   private static void appendToUsedFile(RaftStorage storage, int from) throws StorageException {
     for (int first = from; first < from + 80; first += 20) {
       append(storage, Entries.batch(first, 3, 20, 1_400));
@@ -182,7 +184,7 @@ class CompactionTest {
       acknowledged[0] = 300;
       try {
         writeAgain(disk, acknowledged);
-        throw new AssertionError("not cut before " + cut);
+        throw new AssertionError("expected a power cut before operation " + cut);
       } catch (CrashDisk.PowerCut e) {
         for (CrashDisk after : disk.someSurvivors(random, 8)) {
           RaftStorage storage = resume(after, SMALL);
@@ -203,7 +205,7 @@ class CompactionTest {
     }
   }
 
-  /** A leader's snapshot was published, and the power failed before the log followed. */
+  /** Simulates a power cut after a leader's snapshot was published but before the log was reset. */
   @Test
   void aLogThatEndsBelowASnapshotBeginsAnewBehindItWhateverCrashComes() throws Exception {
     CrashDisk start = filled();
@@ -246,7 +248,7 @@ class CompactionTest {
     assertThat(resume(disk, SMALL).log().last()).isEqualTo(new EntryId(10, 3));
   }
 
-  /** The file that was removed ended at 50, and the next one began by overwriting 41 to 50. */
+  /** The compacted segment ends at 50, and the next one starts by overwriting 41 to 50. */
   @Test
   void anOverwriteMayReachBehindTheFirstFile() throws Exception {
     CrashDisk disk = new CrashDisk();
@@ -287,11 +289,13 @@ class CompactionTest {
       Snapshots.publish(snapshots(storage), 10, 20, 30);
     }
 
-    assertThatThrownBy(() -> resume(disk, SMALL)).hasMessageContaining("a newer ballot was lost");
+    assertThatThrownBy(() -> resume(disk, SMALL))
+        .hasMessageContaining("the latest term and vote were lost");
   }
 
   /**
-   * durability D-i; all entries of the file can be read, so only the damage says to leave it out.
+   * All entries remain readable, so only the corrupt footer makes recovery skip the segment
+   * (durability D-i).
    */
   @Test
   void aSpoiltFooterCostsNothingWhereASnapshotHoldsAllOfItsFile() throws Exception {
@@ -301,7 +305,8 @@ class CompactionTest {
       Fixture.append(first, Entries.batch(1, 3, 5, 10));
       Fixture.idle(first);
     }
-    Fixture.resume(spoilt).close(); // seals it behind header, entries and proof
+    // writes the footer after the header, entry block and sync block
+    Fixture.resume(spoilt).close();
     Blocks.flip(spoilt, Fixture.segment(1), 3 * 512 + 30);
     assertThatThrownBy(() -> Fixture.resume(spoilt)).hasMessageContaining("no footer");
 

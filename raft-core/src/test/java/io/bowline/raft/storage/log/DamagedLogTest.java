@@ -24,8 +24,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * What was durable and is spoilt is damage (durability D-a, D-g): the node refuses to start, says
- * where, which indexes and the way out, and changes nothing. Cases 3 to 7, 10 to 15 and 21.
+ * Tests corruption of durable data (durability D-a, D-g). The node must refuse to start, report the
+ * location, indexes and remedy, and change nothing.
  */
 class DamagedLogTest {
   private static final String WAY_OUT = "Ways out: docs/operations/damaged-log.md";
@@ -63,7 +63,7 @@ class DamagedLogTest {
         .hasMessageContaining(WAY_OUT)
         .message()
         .contains(parts);
-    assertThat(disk.operations()).as("operations that change something").isEqualTo(before);
+    assertThat(disk.operations()).as("mutating disk operations").isEqualTo(before);
   }
 
   @Test
@@ -156,8 +156,8 @@ class DamagedLogTest {
     CrashDisk cut = disk.afterPowerCut(false);
     Blocks.zero(cut, segment(1), 8192, 12288);
 
-    // eight blocks are missing, so an overwrite may be among them: all above the commit (durability
-    // D-g)
+    // The eight lost blocks may include an overwrite, so all indexes above the commit index are
+    // faulty (durability D-g).
     assertRefused(cut, "blocks 16 to 23 cannot be read at byte 8192", "indexes 6 to 23 are faulty");
   }
 
@@ -220,7 +220,7 @@ class DamagedLogTest {
         .bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, Fixture.INITIAL, random)
         .close();
     disk.spoil(segment(1), sameNames.content(segment(1)));
-    assertRefused(disk, "is of incarnation");
+    assertRefused(disk, "belongs to incarnation");
   }
 
   @Test
@@ -284,7 +284,7 @@ class DamagedLogTest {
     cut.spoil(Fixture.BALLOT, older);
     cut.spoil(Fixture.BALLOT_COPY, older);
 
-    assertRefused(cut, "holds an entry of term 7, but the ballot's term is 1", "fenced");
+    assertRefused(cut, "holds an entry of term 7, but the stored term is 1", "fenced");
   }
 
   @Test
@@ -316,7 +316,7 @@ class DamagedLogTest {
     BlockHeader overwriting = Blocks.of(disk, 1).get(2);
     Blocks.flip(disk, segment(1), overwriting.offset() + 9);
 
-    // 3 and 4 stood before the gap too, with other content, which must not pass for whole
+    // The older versions of entries 3 and 4 are still readable, but must not be trusted.
     assertRefused(disk, "block 3 cannot be read", "indexes 3 to 4 are faulty");
   }
 
@@ -329,12 +329,12 @@ class DamagedLogTest {
     CrashDisk before = disk.afterPowerCut(false);
     Blocks.flip(before, segment(1), Blocks.of(before, 1).get(0).end() - 1);
     assertThat(recovered(resume(before)))
-        .isEmpty(); // durability D-c: cannot be told from a torn write
+        .isEmpty(); // indistinguishable from a torn write (durability D-c)
 
     idle(storage);
     int operations = disk.operations();
     idle(storage);
-    assertThat(disk.operations()).as("a second sync block says nothing new").isEqualTo(operations);
+    assertThat(disk.operations()).as("no second sync block is written").isEqualTo(operations);
     CrashDisk after = disk.afterPowerCut(false);
     Blocks.flip(after, segment(1), Blocks.of(after, 1).get(0).end() - 1);
     assertRefused(after, "index 1 is faulty");
@@ -354,7 +354,7 @@ class DamagedLogTest {
     BlockHeader last = Blocks.of(disk, 1).get(Blocks.of(disk, 1).size() - 1);
     Blocks.flip(disk, segment(1), Segment.align(last.end(), 512) + 8);
 
-    assertRefused(disk, segment(1).toString(), "no footer of it is readable");
+    assertRefused(disk, segment(1).toString(), "no footer is readable");
   }
 
   @Test

@@ -37,9 +37,12 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How many files are open: few, however long the log is and however often it was started. */
+/**
+ * Tests that file descriptor use is bounded, regardless of log length and restarts. Each start can
+ * add a segment, so one descriptor per segment would eventually prevent startup.
+ */
 class DescriptorsTest {
-  /** Both ballot files, the open segment, the next one, one that is being written anew. */
+  /** Both ballot files, the active segment, the next segment and one file being replaced. */
   private static final int BESIDE_READS = 5;
 
   private static final int ONE_A_SEGMENT = 45_000;
@@ -80,7 +83,7 @@ class DescriptorsTest {
     RaftStorage storage = Fixture.bootstrap(disk, SMALL);
     for (int start = 1; start <= 150; start++) {
       saveBallot(storage, start);
-      append(storage, Entries.batch(start, start, 1, 10)); // as a leader does in its term
+      append(storage, Entries.batch(start, start, 1, 10)); // like a new leader's no-op entry
       storage.close();
       storage = resume(disk, start);
     }
@@ -102,7 +105,8 @@ class DescriptorsTest {
       append(storage, Entries.batch(i, 1, 1, ONE_A_SEGMENT));
     }
     assertThat(contents(storage)).hasSize(40);
-    int twice = 2 * (BESIDE_READS + SegmentFileCache.MOST); // past the page cache and through it
+    // a direct and a cached channel per file
+    int twice = 2 * (BESIDE_READS + SegmentFileCache.MOST);
     assertThat(openIn(self, directory)).isLessThanOrEqualTo(twice);
     storage.close();
     assertThat(openIn(self, directory)).isZero();
@@ -118,7 +122,7 @@ class DescriptorsTest {
     try {
       return Files.readSymbolicLink(fd).toString();
     } catch (IOException e) {
-      return ""; // closed meanwhile
+      return ""; // closed concurrently
     }
   }
 
@@ -132,7 +136,7 @@ class DescriptorsTest {
 
     assertThatThrownBy(() -> storage.read(1, 100))
         .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.retryable()).isTrue())
-        .hasMessageContaining("no descriptors");
+        .hasMessageContaining("out of file descriptors");
 
     disk.limitTo(Integer.MAX_VALUE);
     assertThat(contents(storage)).hasSize(1);
@@ -149,7 +153,7 @@ class DescriptorsTest {
     disk.limitTo(disk.open());
     append(storage, Entries.batch(1, 1, 1, ONE_A_SEGMENT));
     assertThat(room).hasSize(1);
-    assertThat(room.get(0)).hasMessageContaining("no descriptors");
+    assertThat(room.get(0)).hasMessageContaining("out of file descriptors");
 
     List<@Nullable IOException> done = new ArrayList<>();
     storage.append(List.of(Entries.batch(2, 1, 1, ONE_A_SEGMENT)), 0, done::add);
@@ -169,7 +173,7 @@ class DescriptorsTest {
     disk.limitTo(0);
     assertThatThrownBy(() -> resume(disk, 2))
         .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.retryable()).isTrue())
-        .hasMessageContaining("no descriptors");
+        .hasMessageContaining("out of file descriptors");
     disk.limitTo(Integer.MAX_VALUE);
     resume(disk, 3).close();
   }
@@ -185,7 +189,8 @@ class DescriptorsTest {
                 .bootstrap(CLUSTER, GROUP, NODE, INITIAL, new SplittableRandom(1)));
     saveBallot(storage, 1);
     for (int i = 1; i <= 10; i++) {
-      append(storage, Entries.batch(i, 1, 1, ONE_A_SEGMENT)); // each but the first rolls over
+      // every append after the first starts a segment
+      append(storage, Entries.batch(i, 1, 1, ONE_A_SEGMENT));
       int open = disk.open();
       while (i % 2 == 0 && !late.isEmpty()) {
         late.remove().run();

@@ -28,11 +28,11 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Each call to the disk fails once, one after the other: no error is swallowed, nothing that was
- * acknowledged is lost, and no file stays open (durability D-e).
+ * Fails each disk call in turn, and checks that the error is reported, no acknowledged data is lost
+ * and no file stays open (durability D-e).
  */
 class EveryErrorTest {
-  /** Fails one of its calls; which one is set when the test is so far. */
+  /** Fails one call, after {@code callsLeft} successful ones. */
   private static final class FailsOnce extends ForwardingDisk {
     private int callsLeft = -1;
     boolean hasFailed;
@@ -105,7 +105,7 @@ class EveryErrorTest {
   private CountingDisk counted = new CountingDisk(files);
   private FailsOnce disk = new FailsOnce(counted);
 
-  /** What is tried with the call of that number failing. */
+  /** A scenario to run with the given disk call failing. */
   private interface Trial {
     void run(int failing) throws IOException;
   }
@@ -139,7 +139,7 @@ class EveryErrorTest {
           disk.callsLeft = -1;
 
           assertThat(Fixture.trySaveBallot(storage, new Ballot(2, null)) != null)
-              .as("poisoned by call %d", failing)
+              .as("storage failed after an error in call %d", failing)
               .isEqualTo(disk.hasFailed);
           storage.close();
           assertThat(Fixture.recovered(Fixture.resume(files.afterPowerCut(false))))
@@ -173,7 +173,7 @@ class EveryErrorTest {
                   });
 
           assertThat(thrown instanceof StorageException)
-              .as("refused by call %d", failing)
+              .as("start failed after an error in call %d", failing)
               .isEqualTo(disk.hasFailed);
           assertThat(Fixture.recovered(Fixture.resume(files))).hasSize(3);
         });
@@ -202,7 +202,7 @@ class EveryErrorTest {
                   });
 
           assertThat(thrown instanceof StorageException)
-              .as("refused by call %d", failing)
+              .as("bootstrap failed after an error in call %d", failing)
               .isEqualTo(disk.hasFailed);
           assertThat(
                   Fixture.recovered(
@@ -225,7 +225,7 @@ class EveryErrorTest {
           disk.callsLeft = -1;
 
           assertThat(thrown instanceof StorageException)
-              .as("refused by call %d", failing)
+              .as("snapshot failed after an error in call %d", failing)
               .isEqualTo(disk.hasFailed);
           assertThat(files.list(Snapshots.DIRECTORY)).noneMatch(name -> name.endsWith(".tmp"));
           Snapshots.publish(snapshots, 6, 10, 10);

@@ -12,7 +12,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /**
- * A window shows the bytes of its file wherever it stands, and reads each once on the way forward.
+ * Tests that the window returns the right bytes at any offset, and that a forward scan reads each
+ * byte once.
  */
 class FileReadWindowTest {
   private static final int MIB = 1 << 20;

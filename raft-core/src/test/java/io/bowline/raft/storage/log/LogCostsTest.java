@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the log asks of its disk: bytes for one entry, and room ahead of the writer. */
+/** Tests the log's I/O cost: bytes read per entry, and preallocation. */
 class LogCostsTest {
   private static final int KIB = 1024;
 
@@ -75,7 +75,7 @@ class LogCostsTest {
     Fixture.saveBallot(storage, 1);
   }
 
-  /** One block of exactly that size; the bytes that the writer itself has written for it. */
+  /** Appends a block of exactly this size; returns the bytes written in the foreground. */
   private long append(int kibibytes) {
     long before = files.written();
     Fixture.append(
@@ -136,10 +136,14 @@ class LogCostsTest {
   void forSmallGroupsTheBackgroundMakesAllRoomInFewTasks() {
     int tasks = 0;
     for (int i = 0; i < 600; i++) {
-      assertThat(append(4)).as("with a footer and a header at most").isLessThanOrEqualTo(5 * KIB);
+      assertThat(append(4))
+          .as("bytes written: the block, plus at most a footer and a header")
+          .isLessThanOrEqualTo(5 * KIB);
       tasks += background.size();
       runBackground();
-      assertThat(ready()).as("from the middle of a segment on").hasSize(i % 255 < 127 ? 0 : 1);
+      assertThat(ready())
+          .as("the next segment is prepared once the current one is half full")
+          .hasSize(i % 255 < 127 ? 0 : 1);
     }
 
     assertThat(tasks).isBetween(8, 16);

@@ -18,12 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Headers and footers of the log by themselves: each byte and each rule counts, wherever they
- * stand.
- */
+/** Tests encoding and validation of block headers, segment headers and footers. */
 class LogRecordsTest {
-  /** In the buffer; not where they stand in their file. */
+  /** The record's position in the buffer, deliberately different from its file offset. */
   private static final int AT = 24;
 
   private static final long OFFSET = 1024;
@@ -72,7 +69,7 @@ class LogRecordsTest {
           20,
           new EntryId(19, 2));
 
-  /** Over bytes that an earlier write has left, and cut behind the checksum. */
+  /** Encodes a record into a dirty buffer that ends right after the checksum. */
   private static ByteBuffer bytes(Consumer<ByteBuffer> record) {
     byte[] used = new byte[AT + SegmentFooter.BYTES];
     Arrays.fill(used, (byte) -1);

@@ -20,8 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Records that are whole by their checksums, and do not fit those around them: a start refuses
- * each.
+ * Tests that recovery rejects records that have valid checksums but contradict their neighbours.
  */
 class MisfitRecordsTest {
   // In the first segment: entries 1 to 2, entries 3 to 4, the footer. The second one holds entry 5.
@@ -40,7 +39,7 @@ class MisfitRecordsTest {
     }
   }
 
-  /** Adds to one byte of a record, and mends its checksum. */
+  /** Adds to one byte of a record and recomputes its checksum. */
   private void shift(long segment, int record, int crcAt, int field, int by) {
     byte[] bytes = disk.content(Fixture.segment(segment)).clone();
     bytes[record + field] += (byte) by;
@@ -104,10 +103,10 @@ class MisfitRecordsTest {
     "4, 1, (OVERWRITE) at byte 1024",
     "4, 2, (FILL) at byte 1024",
     "56, -1, follows 2@1",
-    "56, 2, no valid frame of 3 at byte 1152",
+    "56, 2, no valid frame for entry 3 at byte 1152",
     "80, 1, headers do not agree",
     "92, 1, headers do not agree",
-    "92, -1, no valid frame of 4 at byte 1202: index 4 is faulty",
+    "92, -1, no valid frame for entry 4 at byte 1202: index 4 is faulty",
     "104, 1, at byte 1024: indexes 3 to 4 are faulty"
   })
   void aBlocksHeader(int field, int by, String why) {

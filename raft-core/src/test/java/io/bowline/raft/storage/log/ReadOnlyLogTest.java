@@ -17,10 +17,11 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A look into a log that is not opened shows what the next start believes, and changes nothing. */
+/** Tests that the read-only view shows what a start would recover, and writes nothing. */
 class ReadOnlyLogTest {
   /**
-   * Behind 1 to 6 comes one group commit that nothing proves; each number begins two entries of it.
+   * Entries 1 to 6 are followed by one group commit. Each number is the first index of a two-entry
+   * batch in it.
    */
   @ParameterizedTest
   @ValueSource(strings = {"7", "6", "3", "1", "7 8", "7 7", "7 4", "4 5 6", "7 9 9 8"})

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Recovery is idempotent: it crashes before each of its writes, twice, and ends the same. */
+/** Tests that recovery gives the same log after one or two crashes at any of its writes. */
 class RecoveryCrashTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
@@ -93,7 +93,7 @@ class RecoveryCrashTest {
     }
   }
 
-  /** What is there after a recovery that was cut before that operation. */
+  /** Returns possible disk states after recovery crashes before the given operation. */
   private static List<CrashDisk> survivors(CrashDisk disk, int operation, boolean subsets)
       throws StorageException {
     disk.cutBefore(operation);

@@ -19,9 +19,9 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A file that is being read stays open for its reader, and for nobody else. */
+/** Tests eviction, reference counting and interrupt handling in the segment file cache. */
 class SegmentFileCacheTest {
-  /** Happens in the middle of a read. */
+  /** A hook that runs during a read. */
   private interface Meanwhile {
     void happens(int bytes) throws IOException;
   }

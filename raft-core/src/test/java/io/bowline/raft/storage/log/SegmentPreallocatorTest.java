@@ -12,14 +12,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Zeros ahead of the log grow in steps, are written once, and give way to large writes. */
+/** Tests stepwise preallocation, and space reservation for large writes. */
 class SegmentPreallocatorTest {
   private static final long KIB = 1024;
 
   private final CrashDisk disk = new CrashDisk().inUnitsOf(4096);
   private long room = -1;
 
-  /** The background writes zeros up to there while the file system is asked. */
+  /**
+   * The offset up to which a simulated background task preallocates during the free space query.
+   */
   private long meanwhile;
 
   private final DiskFile file =
@@ -71,7 +73,9 @@ class SegmentPreallocatorTest {
     zeros.reach(100 * KIB);
     zeros.reachForLarge(100 * KIB);
     zeros.used(84 * KIB);
-    assertThat(zeros.reached()).as("zeros that are written stay").isEqualTo(100 * KIB);
+    assertThat(zeros.reached())
+        .as("space that is already zero-filled stays allocated")
+        .isEqualTo(100 * KIB);
   }
 
   @Test

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The parts of files that are read are those that hold what is asked for, and few others. */
+/** Tests that lookups return the file ranges with the requested entries, and little else. */
 class SparseLogIndexTest {
   private static final int ALIGNMENT = 512;
 
@@ -36,7 +36,7 @@ class SparseLogIndexTest {
     return new Segment(Path.of("segment-" + number), header);
   }
 
-  /** Two entries in so many bytes. */
+  /** Adds a block of two entries with the given size. */
   private void add(Segment in, long offset, long first, int bytes) {
     EntryId before = new EntryId(first - 1, first == 1 ? 0 : 1);
     EntryId last = new EntryId(first + 1, 1);

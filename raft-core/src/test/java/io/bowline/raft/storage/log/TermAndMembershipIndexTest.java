@@ -13,7 +13,10 @@ import io.bowline.raft.model.TermRun;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A log may begin behind any entry: what stands before it is known by its id and its time. */
+/**
+ * Tests a log that starts after a snapshot, where only the ID and time of the preceding entry are
+ * known.
+ */
 class TermAndMembershipIndexTest {
   private static final EntryId BEFORE = new EntryId(7, 3);
   private static final long TIME_BEFORE = 50;
@@ -54,8 +57,8 @@ class TermAndMembershipIndexTest {
     assertThatThrownBy(() -> rules.require(List.of(entry(7, 3, TIME_BEFORE))))
         .hasMessageContaining("leaves a gap");
     assertThatThrownBy(() -> rules.require(List.of(entry(8, 2, TIME_BEFORE))))
-        .hasMessageContaining("falls");
+        .hasMessageContaining("decreases");
     assertThatThrownBy(() -> rules.require(List.of(entry(8, 3, TIME_BEFORE - 1))))
-        .hasMessageContaining("falls");
+        .hasMessageContaining("decreases");
   }
 }

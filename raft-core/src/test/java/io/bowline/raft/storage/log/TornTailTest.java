@@ -19,9 +19,12 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A crash leaves no damage, only a torn tail (durability D-b). */
+/**
+ * Tests that recovery drops an incomplete last write instead of reporting corruption (durability
+ * D-b).
+ */
 class TornTailTest {
-  /** Two blocks that a third proves durable, and the third, of one entry. */
+  /** Writes three blocks. The last has one entry and records the first two as durable. */
   private static CrashDisk threeBlocks(int lastBytes) throws StorageException {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
@@ -151,7 +154,8 @@ class TornTailTest {
     CrashDisk cut = disk.afterPowerCut(false);
     cut.lose(segment(2));
 
-    // what the lost segment held is gone, and no evidence tells: 4 was its copy (durability D-h)
+    // The lost segment held the copy of entry 4, and nothing records that it existed (durability
+    // D-h).
     assertThat(recovered(resume(cut))).startsWith("1@1:30", "2@1:30", "3@1:30");
   }
 
@@ -189,7 +193,7 @@ class TornTailTest {
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
-    disk.cutBefore(disk.operations() + 1); // after the write, before its force
+    disk.cutBefore(disk.operations() + 1); // after the write, before its fsync
     try {
       append(storage, Entries.batch(2, 1, 1, 30));
     } catch (CrashDisk.PowerCut e) {
@@ -201,7 +205,7 @@ class TornTailTest {
       assertThat(recovered(resume(cut))).containsExactly("1@1:30", "2@1:30");
       return;
     }
-    throw new AssertionError("not killed");
+    throw new AssertionError("expected the append to crash");
   }
 
   @Test

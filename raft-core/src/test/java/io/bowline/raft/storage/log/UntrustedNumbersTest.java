@@ -30,8 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Names and numbers of files whose checksums are right: a faulty writer made them. Each is refused
- * with its file, and by no other exception.
+ * Tests files with valid checksums but invalid names or numbers, as a buggy writer could produce.
+ * Each must cause a StorageException that names the file, never a runtime exception.
  */
 class UntrustedNumbersTest {
   private static final Path BALLOT = Fixture.BALLOT;
@@ -47,7 +47,7 @@ class UntrustedNumbersTest {
     return disk;
   }
 
-  /** Puts a number there and mends the checksum. */
+  /** Overwrites a long field and recomputes the checksum. */
   private static void put(CrashDisk disk, Path file, int record, int at, long number, int crcAt) {
     byte[] bytes = disk.content(file).clone();
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -161,7 +161,7 @@ class UntrustedNumbersTest {
     assertThat(contents(resume(disk))).hasSize(4);
   }
 
-  /** As a version without that rule has written it. */
+  /** Writes a log directly, bypassing append validation. */
   private static CrashDisk written(EntryBatch... groups) throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
@@ -195,7 +195,10 @@ class UntrustedNumbersTest {
         Fixture.segment(1));
   }
 
-  /** Bytes 64 and 80 of a slot: the vote position, and how far the log is whole (durability P1). */
+  /**
+   * Slot bytes 64 and 80 are the repair fields: vote position and last intact index (durability
+   * P1).
+   */
   @ParameterizedTest
   @ValueSource(ints = {64, 80})
   void aBallotOfALogUnderRepairAsksForANewerVersion(int at) throws Exception {

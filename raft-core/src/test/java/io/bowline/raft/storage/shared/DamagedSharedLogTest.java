@@ -21,14 +21,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * The cases of docs/design/durability.md on a host directory, by their numbers there: a single
- * voter's column.
- */
+/** Tests recovery of a shared log from torn writes and corruption (docs/design/durability.md). */
 class DamagedSharedLogTest extends SharedLogUnderTest {
   private static final int ENTRIES = 30;
 
-  /** Three segments; the last block holds the last entry, and nothing proves it durable. */
+  /**
+   * An intact log of three segments. Its last block, with the last entry, is not yet recorded as
+   * durable.
+   */
   private Path whole = Path.of("");
 
   private RaftStorage written;
@@ -43,7 +43,7 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
     assertThat(segments(whole)).hasSize(3);
   }
 
-  /** The blocks of a segment begin at these offsets. */
+  /** Returns the offsets of a segment's blocks. */
   private static List<Integer> blocks(Path segment) throws IOException {
     byte[] bytes = Files.readAllBytes(segment);
     return IntStream.iterate(BlockHeader.PAGE, at -> at < bytes.length, at -> at + BlockHeader.PAGE)
@@ -126,7 +126,7 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
   void cases2And3HalfAPayloadIsATornTailUnlessItIsProved() throws IOException {
     starts(withHalfAPayload(1), ENTRIES - 1);
     done(written::idle);
-    refuses(withHalfAPayload(2), "is not whole", "were durable");
+    refuses(withHalfAPayload(2), "is corrupt", "were durable");
   }
 
   @Test
@@ -146,7 +146,7 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
                 segment,
                 (file, blocks) ->
                     change(file, bytes -> bytes[blocks.get(0) + offset] ^= (byte) 0x80)),
-            "at byte 4096 is not whole");
+            "at byte 4096 is corrupt");
       }
       refuses(
           harmed(
@@ -164,7 +164,7 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
             1,
             (file, blocks) ->
                 Files.write(file, Arrays.copyOf(Files.readAllBytes(file), last(blocks)))),
-        "is not whole");
+        "is corrupt");
   }
 
   @Test

@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Several groups in one log: what they share, and what they do not. */
+/** Tests that groups in a shared log share writes and fsyncs while their data stays separate. */
 class SharedLogTest extends SharedLogUnderTest {
   private static final Path MEMORY = Path.of("/data/host");
 
@@ -161,7 +161,7 @@ class SharedLogTest extends SharedLogUnderTest {
     assertThat(b.remembered()).isEqualTo(Map.of(new Incarnation(9, 3), new StartPair(2, 7)));
   }
 
-  /** Entries that were copied forward stand behind later ones, and behind overwrites. */
+  /** Covers entries that the cleaner copies to positions after later entries and overwrites. */
   @Test
   void randomLivesOfThreeGroupsEqualTheirModel() throws IOException {
     SharedLog log = open(directory());

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A host directory on a real disk, with small segments and no threads. */
+/**
+ * Base class for tests of a shared log on a real disk, with small segments and no background
+ * threads.
+ */
 abstract class SharedLogUnderTest {
   static final long SEGMENT = 64 << 10;
   static final GroupId A = GroupId.of("a");
@@ -55,7 +58,7 @@ abstract class SharedLogUnderTest {
     return log;
   }
 
-  /** Founded, and in term 1. */
+  /** Creates a bootstrapped replica in term 1. */
   RaftStorage make(SharedLog log, GroupId group) throws StorageException {
     RaftStorage storage =
         Fixture.founded(
@@ -85,7 +88,7 @@ abstract class SharedLogUnderTest {
     return Entries.texts(storage.read(storage.beginsBehind() + 1, Long.MAX_VALUE));
   }
 
-  /** As a process that is killed now would leave it. */
+  /** Copies the directory as a process crash would leave it. */
   Path copyOf(Path directory) throws IOException {
     Path copy = Files.createTempDirectory(temp, "copy");
     Files.createDirectory(copy.resolve("log"));

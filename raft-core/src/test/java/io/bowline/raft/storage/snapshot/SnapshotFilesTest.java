@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is published is whole, what is not leaves nothing, and two are kept (durability F7, P6). */
+/**
+ * Tests that published snapshots are intact, failed ones leave no files, and two are retained
+ * (durability F7, P6).
+ */
 class SnapshotFilesTest {
   private final CrashDisk disk = new CrashDisk();
 
@@ -71,7 +74,7 @@ class SnapshotFilesTest {
 
     assertThat(disk.files()).isEmpty();
     SnapshotWriter next = files.create(Snapshots.meta(4), FREE);
-    writer.close(); // again: it is not this one's affair
+    writer.close(); // a second close must not affect the new writer
     next.publish();
     assertThat(files.kept()).containsExactly(new EntryId(4, 3));
   }
@@ -104,7 +107,7 @@ class SnapshotFilesTest {
     assertThatThrownBy(() -> writer.state(0)).isInstanceOf(IllegalStateException.class);
   }
 
-  /** One bit of each byte that is not padding, and the file cut at each chunk. */
+  /** Flips a bit in every non-zero byte, and truncates the file at every chunk boundary. */
   @Test
   void nothingThatRottedPassesForWhole() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
@@ -133,7 +136,7 @@ class SnapshotFilesTest {
     SnapshotFiles files = Snapshots.on(disk);
     assertThatIOException()
         .isThrownBy(() -> Snapshots.requireWhole(files, new EntryId(7, 3), 30, 50))
-        .withMessageContaining("is not whole");
+        .withMessageContaining("is corrupt");
   }
 
   @Test
@@ -149,7 +152,7 @@ class SnapshotFilesTest {
     requireDamaged(mixed);
   }
 
-  /** durability P6: what is found damaged is no reason to drop the one before it. */
+  /** A corrupt snapshot must not cause the previous one to be deleted (durability P6). */
   @Test
   void aDamagedOneCountsForNothingAndGoesWhenThereIsAnother() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
@@ -164,7 +167,6 @@ class SnapshotFilesTest {
     assertThat(disk.files()).containsExactlyInAnyOrder(Snapshots.file(1), Snapshots.file(3));
   }
 
-  /** What the disk gave back otherwise than it was written gets no name. */
   @Test
   void itIsReadBackBeforeItCounts() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
@@ -180,7 +182,7 @@ class SnapshotFilesTest {
     assertThat(disk.files()).containsExactly(Snapshots.file(1));
   }
 
-  /** The power is cut before each operation, and every subset of what is unsynced survives. */
+  /** Cuts the power before each operation, with every subset of unsynced changes surviving. */
   @Test
   void everySurvivorOfACrashHasTheNewestThatWasPublished() throws Exception {
     CrashDisk whole = new CrashDisk();
@@ -221,7 +223,7 @@ class SnapshotFilesTest {
     for (EntryId last : kept) {
       Snapshots.requireWhole(files, last, 20, 30);
     }
-    CrashDisk again = disk.afterPowerCut(false); // what was opened is durable
+    CrashDisk again = disk.afterPowerCut(false); // opening made the snapshots durable
     assertThat(Snapshots.on(again).kept()).isEqualTo(kept);
     Snapshots.publish(files, 9, 20, 30);
     assertThat(Snapshots.on(disk.afterPowerCut(false)).kept().get(0).index()).isEqualTo(9);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The records of a snapshot whose checksums are right: each field is looked at all the same. */
+/** Tests that snapshot fields are validated even if their checksums are correct. */
 class SnapshotMetadataCodecTest {
   private static final SnapshotMeta META = Snapshots.meta(10);
   private static final long POSITION = 8192;
@@ -59,7 +59,7 @@ class SnapshotMetadataCodecTest {
   void numbersBeyondThemAreRefused(long index, long term, long time, long changed, long changedIn) {
     assertThatThrownBy(() -> decode(index, term, time, changed, changedIn))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("it stands for");
+        .hasMessageContaining("invalid snapshot metadata");
   }
 
   @Test
@@ -75,7 +75,7 @@ class SnapshotMetadataCodecTest {
     }
   }
 
-  /** A chunk of state with that many zeros, and one field of its header set. */
+  /** Decodes a state chunk of {@code payload} zeros after overwriting one header field. */
   private static SnapshotChunkHeader chunk(int payload, int field, int value, int found)
       throws IOException {
     ByteBuffer in = Fields.buffer(SnapshotChunkHeader.HEADER_BYTES + payload);
@@ -96,7 +96,7 @@ class SnapshotMetadataCodecTest {
 
   @ParameterizedTest
   @CsvSource({
-    "0, 1, 74, no chunk begins",
+    "0, 1, 74, no valid chunk header",
     "8, 2, 74, newer version",
     "12, 5, 74, newer version",
     "12, 2, 74, newer version",
@@ -107,7 +107,7 @@ class SnapshotMetadataCodecTest {
     "40, 262081, 74, was written for",
     "44, 1, 74, checksum",
     "8, 1, 73, checksum",
-    "8, 1, 63, it ends at byte 8255"
+    "8, 1, 63, the file ends at byte 8255"
   })
   void aChunkThatCannotBeIsRefused(int field, int value, int found, String why) {
     assertThatThrownBy(() -> chunk(10, field, value, found))

@@ -18,7 +18,9 @@ import java.util.Arrays;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A leader's snapshot comes chunk by chunk, and what has come stays (durability F7). */
+/**
+ * Tests receiving a leader's snapshot in chunks, and resuming a partial transfer (durability F7).
+ */
 class SnapshotReceiverTest {
   private static final int STATE = 600_000;
   private static final EntryId LAST = new EntryId(7, 3);
@@ -69,7 +71,7 @@ class SnapshotReceiverTest {
     assertThat(files.kept()).isEmpty();
     assertThat(sendFrom(files, files.store(chunk(0), FREE), 100)).isEqualTo(sent.bytes());
     assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
-    assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta()); // asked again
+    assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta()); // idempotent
 
     Snapshots.requireWhole(files, LAST, 50_000, STATE);
     assertThat(disk.files()).containsExactly(Snapshots.file(7));
@@ -114,7 +116,10 @@ class SnapshotReceiverTest {
     assertThat(intake.store(chunk(sent.meta().id(), 4096, half), FREE)).isEqualTo(4096);
   }
 
-  /** It rots between its arrival and the reading back: only what is not whole comes again. */
+  /**
+   * The file is corrupted between receipt and verification. The transfer resumes at the corrupt
+   * chunk.
+   */
   @Test
   void whatRottedMeanwhileIsNotPublished() throws IOException {
     SnapshotFiles files = files(disk);
@@ -131,7 +136,7 @@ class SnapshotReceiverTest {
     assertThat(files.kept()).containsExactly(LAST);
   }
 
-  /** A power cut may leave a file's length without what was written there. */
+  /** A power cut can persist a file's length without its content. */
   @Test
   void whatIsWrongAsAWholeComesAgainFromTheBeginning() throws IOException {
     SnapshotFiles files = files(disk);
@@ -166,7 +171,7 @@ class SnapshotReceiverTest {
     assertThat(disk.files()).containsExactlyInAnyOrder(Snapshots.file(6), Snapshots.file(8));
   }
 
-  /** A second force may succeed without writing (durability D-e). */
+  /** A second fsync could succeed without writing anything (durability D-e). */
   @Test
   void whatCouldNotBeForcedComesAgainFromTheBeginning() throws IOException {
     SnapshotFiles files = files(disk);
@@ -182,7 +187,7 @@ class SnapshotReceiverTest {
     Snapshots.requireWhole(files(disk.afterPowerCut(false)), LAST, 50_000, STATE);
   }
 
-  /** Nothing is durable because it was read (durability D-h). */
+  /** Readable data may exist only in the page cache (durability D-h). */
   @Test
   void whatAnEarlierProcessCouldNotForceIsWrittenAnew() throws IOException {
     SnapshotFiles files = files(disk);
@@ -205,7 +210,8 @@ class SnapshotReceiverTest {
     long at = sendFrom(intake, 0, 1);
     disk.limitTo(disk.used());
 
-    assertThatThrownBy(() -> intake.store(chunk(at), FREE)).hasMessageContaining("cannot be kept");
+    assertThatThrownBy(() -> intake.store(chunk(at), FREE))
+        .hasMessageContaining("cannot store the leader's snapshot");
     assertThat(counted.open()).isZero();
     disk.limitTo(Long.MAX_VALUE);
     assertThat(sendFrom(intake, at, 100)).isEqualTo(sent.bytes());

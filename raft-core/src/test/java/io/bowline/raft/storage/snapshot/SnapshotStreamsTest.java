@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/**
- * The streams that a state machine is given keep the contracts of streams, and end with their part.
- */
+/** Tests that snapshot streams follow the java.io contracts and end at their section's boundary. */
 class SnapshotStreamsTest {
   private static final EntryId LAST = new EntryId(5, 3);
 
@@ -32,13 +30,14 @@ class SnapshotStreamsTest {
       OutputStream sessions = writer.sessions();
       sessions.write(200);
       OutputStream state = writer.state(17);
-      sessions.close(); // late: it is not the state that ends
+      sessions.close(); // must not close the state section
       state.write(new byte[] {1, 2, 3}, 1, 2);
       assertThatThrownBy(() -> state.write(new byte[1], 0, -1))
           .isInstanceOf(IndexOutOfBoundsException.class);
       state.close();
       assertThatThrownBy(() -> state.write(4)).hasMessageContaining("has ended");
-      assertThatThrownBy(() -> writer.state(0)).hasMessageContaining("comes once");
+      assertThatThrownBy(() -> writer.state(0))
+          .hasMessageContaining("cannot start snapshot section");
       writer.publish();
     }
 
@@ -85,7 +84,7 @@ class SnapshotStreamsTest {
     List<Integer> read = new ArrayList<>();
 
     files.verify(LAST, read::add);
-    assertThat(read).as("it was read back when it was published").isEmpty();
+    assertThat(read).as("publishing already verified the snapshot").isEmpty();
     later.verify(LAST, read::add);
     later.verify(LAST, read::add);
 

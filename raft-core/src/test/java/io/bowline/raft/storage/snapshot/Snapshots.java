@@ -15,7 +15,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.Random;
 
-/** Snapshots of made-up content: each index has its own. */
+/** Creates test snapshots whose content is derived from their index. */
 public final class Snapshots {
   public static final Path DIRECTORY = Path.of("/data/n1/snapshots");
   public static final SnapshotPace FREE = SnapshotPace.FREE;
@@ -51,7 +51,7 @@ public final class Snapshots {
     return bytes;
   }
 
-  /** Writes one whose sessions have that many bytes, and whose state has. */
+  /** Publishes a snapshot with the given session and state sizes in bytes. */
   public static void publish(SnapshotFiles files, long index, int sessions, int state)
       throws StorageException {
     try (SnapshotWriter writer = files.create(meta(index), FREE)) {
@@ -59,7 +59,7 @@ public final class Snapshots {
       write(writer.state(0), content(-index, state));
       writer.publish();
     } catch (IOException e) {
-      throw StorageException.of("not written", e);
+      throw StorageException.of("cannot write the test snapshot", e);
     }
   }
 
@@ -69,7 +69,7 @@ public final class Snapshots {
     out.write(bytes, third, bytes.length - third);
   }
 
-  /** Whether all that was written for that index comes back. */
+  /** Asserts that the snapshot contains exactly what {@link #publish} wrote. */
   public static void requireWhole(SnapshotFiles files, EntryId last, int sessions, int state)
       throws IOException {
     try (SnapshotReader reader = files.open(last, FREE)) {
