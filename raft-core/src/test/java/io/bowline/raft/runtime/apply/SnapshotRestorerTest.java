@@ -64,7 +64,8 @@ public class SnapshotRestorerTest {
     SnapshotFiles snapshots = Snapshots.on(disk);
     disk.limitTo(0);
 
-    assertThatThrownBy(() -> restore(snapshots).restore(0)).hasMessageContaining("no descriptors");
+    assertThatThrownBy(() -> restore(snapshots).restore(0))
+        .hasMessageContaining("out of file descriptors");
     assertThatThrownBy(snapshots::newest)
         .isInstanceOfSatisfying(
             StorageException.class, error -> assertThat(error.retryable()).isTrue());
@@ -79,7 +80,8 @@ public class SnapshotRestorerTest {
     SnapshotFiles snapshots = Snapshots.on(disk);
     snapshots.verify(LAST, Snapshots.FREE);
     disk.limitTo(0);
-    assertThatThrownBy(() -> restore(snapshots).restore(0)).hasMessageContaining("no descriptors");
+    assertThatThrownBy(() -> restore(snapshots).restore(0))
+        .hasMessageContaining("out of file descriptors");
     assertThat(board.underWay()).isEmpty();
 
     disk.limitTo(10);

@@ -94,7 +94,7 @@ class DirectoryCommandsTest {
 
     ends(restore + elsewhere.resolve("none"), 2, "cannot be read");
     ends(restore.replace("there:1", "there") + text, 2, "give host:port");
-    ends(restore + text, 1, "that is no backup");
+    ends(restore + text, 1, "is not a backup");
     member().close();
     ends(restore + text, 1, "restore into an empty directory");
   }
@@ -111,7 +111,8 @@ class DirectoryCommandsTest {
 
     Founding now = SegmentedStorage.identityOf(temp).founding();
     assertThat(done.out())
-        .containsSubsequence("drops        4-4", "4@4: n1 at there:1 alone", "" + now.id(), "LOST");
+        .containsSubsequence(
+            "drops        4-4", "4@4: n1 at there:1 as the only member", "" + now.id(), "LOST");
     assertThat(temp.resolve("recovered-" + now.id() + ".txt"))
         .content()
         .contains("note         by ");

@@ -104,7 +104,7 @@ class LogGroupsCommandTest {
     Output listed = Output.of("log", "groups", temp.toString());
 
     assertThat(listed.exit()).isEqualTo(1);
-    assertThat(listed.err()).contains(segment().toString(), "is not whole", "damaged-log.md");
+    assertThat(listed.err()).contains(segment().toString(), "is corrupt", "damaged-log.md");
   }
 
   @Test
@@ -129,6 +129,6 @@ class LogGroupsCommandTest {
 
     assertThat(List.of(ofAHost.exit(), ofAGroup.exit())).containsOnly(2);
     assertThat(ofAHost.err()).contains("tools log groups");
-    assertThat(ofAGroup.err()).contains("tools log verify");
+    assertThat(ofAGroup.err()).contains("bowline log verify");
   }
 }
