@@ -14,8 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link SimulatedDisk} as one process sees it. When the process dies, in the middle of a call if
- * the nemesis {@linkplain #arm armed} it so, each later call unwinds its caller.
+ * One process's view of a {@link SimulatedDisk}. The process can be {@linkplain #arm set to crash}
+ * during a disk operation. After it has died, its disk operations throw {@link ProcessDied}.
  */
 public final class ProcessDisk implements Disk {
   private final SimulatedDisk disk;
@@ -29,14 +29,14 @@ public final class ProcessDisk implements Disk {
     this.disk = disk;
   }
 
-  /** Ends it: the process crashed. */
+  /** Marks the process as crashed. */
   public void die() {
     dead = true;
   }
 
   /**
-   * Kills the process around its {@code changes}-th change to the disk from now on, before or
-   * behind it or, if it is a write, within.
+   * Kills the process at its {@code changes}-th disk modification from now: just before it, just
+   * after it, or between two sectors of a write.
    *
    * @param onDeath ends the process before its stack is unwound
    */
@@ -45,17 +45,17 @@ public final class ProcessDisk implements Disk {
     death = onDeath;
   }
 
-  /** It lives on. */
+  /** Cancels the scheduled crash. */
   public void disarm() {
     death = null;
   }
 
-  /** How far it is with its snapshots. */
+  /** Returns the tracker of this process's snapshot progress. */
   public SnapshotStepTracker steps() {
     return steps;
   }
 
-  /** How many files the process has open. */
+  /** Returns the number of open files. */
   public int openFiles() {
     return openFiles;
   }
@@ -66,7 +66,7 @@ public final class ProcessDisk implements Disk {
     }
   }
 
-  /** Something that changes the disk, and so a point at which the nemesis may strike. */
+  /** A disk modification, at which a crash can be injected. */
   @FunctionalInterface
   private interface Change {
     void run() throws IOException;
@@ -152,7 +152,10 @@ public final class ProcessDisk implements Disk {
     change(directory, false, () -> disk.syncDirectory(directory));
   }
 
-  /** Half of the time another process takes the last room only after this one has asked. */
+  /**
+   * Reports a full disk only half of the time, to simulate a disk that fills up just after the
+   * query.
+   */
   @Override
   public long usableBytes(Path directory) {
     requireAlive();
@@ -228,7 +231,10 @@ public final class ProcessDisk implements Disk {
       disk.write(file, source, position);
     }
 
-    /** A write cut short ends between sectors, as docs/design/durability.md assumes. */
+    /**
+     * Draws the length of a torn write. It ends at a sector boundary, as docs/design/durability.md
+     * assumes.
+     */
     private int someSectors(ByteBuffer source, long position) {
       int sectors = source.remaining() / SimulatedFile.SECTOR + 1;
       int end = disk.random().nextInt(sectors + 1) * SimulatedFile.SECTOR;
@@ -243,7 +249,7 @@ public final class ProcessDisk implements Disk {
       boolean fails = disk.nextForceFails();
       change(path, false, () -> end(file.beginForce(), fails));
       if (fails) {
-        throw new IOException("simulated: the force failed");
+        throw new IOException("simulated: fsync failed");
       }
     }
 
@@ -265,7 +271,7 @@ public final class ProcessDisk implements Disk {
       disk.scheduler()
           .force(
               () -> end(force, fails),
-              () -> done.completed(fails ? new IOException("simulated: the force failed") : null));
+              () -> done.completed(fails ? new IOException("simulated: fsync failed") : null));
     }
 
     private void end(SimulatedFile.Force force, boolean fails) {

@@ -9,16 +9,16 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One directory's names: what the cache shows, and what is on disk (durability F7). */
+/** The entries of one directory, in both their cached and their durable state (durability F7). */
 final class SimulatedDirectory {
-  /** A creation, renaming or deletion that no sync of the directory has covered. */
+  /** A creation, rename or deletion since the last directory fsync. */
   private record Change(@Nullable String removed, @Nullable String added, SimulatedFile file) {}
 
   private final TreeMap<String, SimulatedFile> cached = new TreeMap<>();
   private final TreeMap<String, SimulatedFile> onDisk = new TreeMap<>();
   private final List<Change> pending = new ArrayList<>();
 
-  /** The same names as a power cut leaves them that takes all it may, and files likewise. */
+  /** Returns a copy with only the durable entries and file contents. */
   SimulatedDirectory onDisk() {
     SimulatedDirectory twin = new SimulatedDirectory();
     onDisk.forEach((name, file) -> twin.cached.put(name, file.onDisk()));
@@ -26,7 +26,7 @@ final class SimulatedDirectory {
     return twin;
   }
 
-  /** The same names and files as a process sees them. */
+  /** Returns a copy that includes unsynced entries and file contents. */
   SimulatedDirectory asSeen() {
     SimulatedDirectory twin = new SimulatedDirectory();
     cached.forEach((name, file) -> twin.cached.put(name, file.asSeen()));
@@ -68,12 +68,12 @@ final class SimulatedDirectory {
     cached.putAll(onDisk);
   }
 
-  /** Whether it shows that file: then {@link #isNamed} says more. */
+  /** Returns whether the file is visible in this directory, durably or not. */
   boolean shows(SimulatedFile file) {
     return cached.containsValue(file);
   }
 
-  /** Whether a power cut would leave this file under the name that it has now. */
+  /** Returns whether the file's current name is certain to survive a power cut. */
   boolean isNamed(SimulatedFile file) {
     if (pending.isEmpty()) {
       return true;
@@ -94,7 +94,7 @@ final class SimulatedDirectory {
     return cached.keySet();
   }
 
-  /** Adds all files that it shows or may show again. */
+  /** Adds every file that is visible now or could reappear after a power cut. */
   void addFilesTo(Collection<SimulatedFile> files) {
     files.addAll(cached.values());
     files.addAll(onDisk.values());

@@ -17,24 +17,57 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One machine's disk, by the rules of docs/development.md. Files and directory entries each have a
- * cache: a process crash keeps it, a power cut keeps of what was not forced a random part.
- * Processes come and go; each sees the disk through a {@link #mount} of its own.
+ * An in-memory disk with a page cache and injectable faults. Each process accesses it through its
+ * own {@link #mount}. Not thread-safe.
+ *
+ * <h2>Fault model</h2>
+ *
+ * <ul>
+ *   <li>An aligned 512-byte sector is written atomically. Larger writes can be torn, and sectors
+ *       can reach the disk in any order.
+ *   <li>Writes go to the page cache, and write-back may persist any sector at any time. An fsync
+ *       covers everything written before it was called, once it completes.
+ *   <li>File creations, renames and deletions are cached until their directory is synced. Each is
+ *       atomic and survives a power cut independently of the others. Directories themselves are
+ *       durable once created.
+ *   <li>A process crash releases locks and keeps both caches. Unsynced data stays unsynced, so a
+ *       later power cut can still lose it.
+ *   <li>A power cut keeps each unsynced sector, file length and directory change with a given
+ *       probability. Optionally, sectors survive only in whole 4096-byte pages, or other sectors of
+ *       a page being written are corrupted.
+ *   <li>A failed fsync leaves the new bytes in the cache, marked clean, and the old bytes on disk.
+ *       A later fsync does not write them. A process crash may then evict the cache, which brings
+ *       the old bytes back.
+ *   <li>A failed write may have written some of its leading sectors.
+ *   <li>A full disk rejects new files and file growth but accepts overwrites. When file handles run
+ *       out, only files that are already open can be used.
+ *   <li>A process can crash before or after any modification, or between two sectors of a write,
+ *       including during recovery ({@link ProcessDisk#arm}).
+ *   <li>Asynchronous fsyncs take a random time and can stall ({@link DiskTiming}). Stored bytes can
+ *       be corrupted silently ({@link SimulatedFile#damage}).
+ * </ul>
+ *
+ * <p>Files can ask for page-sized writes, as with direct I/O; see {@link #writeUnit(int)}.
  */
 public final class SimulatedDisk {
-  /** When a force is through, and where its caller is told. */
+  /** Decides when an asynchronous fsync completes and where its callback runs. */
   public interface Scheduler {
-    /** Runs {@code onDisk} when the force is through, then {@code onCaller} where it was called. */
+    /**
+     * Runs {@code onDisk} when the fsync completes, then {@code onCaller} on the calling executor.
+     */
     void force(Runnable onDisk, Runnable onCaller);
   }
 
-  /** Hears of each write but of those that hold no content: zeros ahead of a log, and seals. */
+  /** Observes writes, except for zero-filled preallocation and segment footers. */
   public interface Watch {
-    /** New content from there to there; so many bytes were written from there on. */
+    /**
+     * Reports new content in {@code [from, to)}. {@code bytes} is the length written, including
+     * padding.
+     */
     void wrote(SimulatedFile file, long from, long to, long bytes);
   }
 
-  /** A disk without delay. */
+  /** Completes every fsync immediately. */
   public static final Scheduler FORCE_AT_ONCE =
       (onDisk, onCaller) -> {
         onDisk.run();
@@ -57,16 +90,15 @@ public final class SimulatedDisk {
   private int writeUnit = 1;
 
   /**
-   * An empty disk on which a force is through when it returns: for tests of a storage without a
-   * simulation. One thread at a time may use it.
+   * Creates an empty disk with immediate fsyncs, for storage tests without a simulation.
    *
-   * @param random what a power cut and a failed write leave
+   * @param random decides which data survives a power cut or failed write
    */
   public static SimulatedDisk alone(Prng random) {
     return new SimulatedDisk(random, FORCE_AT_ONCE);
   }
 
-  /** An empty disk. */
+  /** Creates an empty disk. */
   public SimulatedDisk(Prng random, Scheduler scheduler) {
     this.random = random;
     this.scheduler = scheduler;
@@ -81,7 +113,7 @@ public final class SimulatedDisk {
     watch = looksOn;
   }
 
-  /** Whether a power cut would leave this file under the name that it has now. */
+  /** Returns whether the file's current name is certain to survive a power cut. */
   public boolean isNamed(SimulatedFile file) {
     for (SimulatedDirectory directory : directories.values()) {
       if (directory.shows(file)) {
@@ -91,17 +123,17 @@ public final class SimulatedDisk {
     return false;
   }
 
-  /** Makes the next forces fail, so many of them. */
+  /** Makes the given number of upcoming file fsyncs fail. */
   public void failForces(int next) {
     forcesToFail = next;
   }
 
-  /** Makes the next writes fail, so many of them; some of their sectors may be written. */
+  /** Makes the given number of upcoming writes fail, possibly after writing some sectors. */
   public void failWrites(int next) {
     writesToFail = next;
   }
 
-  /** No file grows and none is made, until there is room again. */
+  /** Sets whether the disk is full, in which case files cannot grow or be created. */
   public void full(boolean isFull) {
     full = isFull;
   }
@@ -110,24 +142,24 @@ public final class SimulatedDisk {
     return full;
   }
 
-  /** No file is opened and none is made, until there are handles again. */
+  /** Sets whether file handles are exhausted, in which case files cannot be opened or created. */
   public void lacksHandles(boolean itDoes) {
     lacksHandles = itDoes;
   }
 
-  /** How often it has refused anything: a node may halt or not start because of it. */
+  /** Returns the number of injected I/O errors. Any of them may halt a node or fail its startup. */
   public long failures() {
     return failures;
   }
 
-  /** Lets sectors survive a power cut by blocks of 4096 bytes only. */
+  /** Sets whether a power cut keeps or loses 4096-byte pages atomically. */
   public void keepWholePages(boolean whole) {
     wholePages = whole;
   }
 
   /**
-   * Lets the files prefer writes of whole units, as those of a disk do that is written past the
-   * page cache; see {@link io.bowline.raft.disk.DiskFile#writeUnit}.
+   * Sets the preferred write size of files, to simulate direct I/O; see {@link
+   * io.bowline.raft.disk.DiskFile#writeUnit}.
    */
   public void writeUnit(int bytes) {
     writeUnit = bytes;
@@ -137,17 +169,23 @@ public final class SimulatedDisk {
     return writeUnit;
   }
 
-  /** The disk as one process sees it, which starts now. */
+  /** Returns a view of the disk for a new process. */
   public ProcessDisk mount() {
     return new ProcessDisk(this);
   }
 
-  /** The same for who lets processes die in a way of his own. */
+  /**
+   * Returns a new {@link #mount} as a plain {@link Disk}, for callers that inject their own
+   * crashes.
+   */
   public Disk process() {
     return mount();
   }
 
-  /** The process is gone, the machine is not: locks fall, the cache stays, unsynced as it was. */
+  /**
+   * Simulates a process crash: locks are released and unsynced data stays in the cache. Data left
+   * by a failed fsync may be evicted.
+   */
   public void processCrash() {
     locks.clear();
     if (failures > 0 && random.nextBoolean()) {
@@ -157,16 +195,17 @@ public final class SimulatedDisk {
   }
 
   /**
-   * The machine lost its power: of what was not synced each sector and each directory entry
-   * survives with that probability.
+   * Simulates a power cut. Each unsynced sector and directory change survives with probability
+   * {@code survival}.
    */
   public void powerCut(double survival) {
     powerCut(survival, 0);
   }
 
   /**
-   * The same; in each block of 4096 bytes that was being written any other sector is spoilt with
-   * that probability: what the disk reads, changes and writes again as a whole.
+   * Simulates a power cut during a read-modify-write. Unsynced data survives with probability
+   * {@code survival}, and each unmodified sector of a 4096-byte block being written is corrupted
+   * with probability {@code spoilt}.
    */
   public void powerCut(double survival, double spoilt) {
     locks.clear();
@@ -178,34 +217,36 @@ public final class SimulatedDisk {
     }
   }
 
-  /** How long all files are together. */
+  /** Returns the total size of all files, in bytes. */
   public long bytes() {
     return files().stream().mapToLong(SimulatedFile::size).sum();
   }
 
   private Set<SimulatedFile> files() {
-    Set<SimulatedFile> files = new LinkedHashSet<>(); // iterates in order of insertion
+    Set<SimulatedFile> files = new LinkedHashSet<>(); // Deterministic iteration order.
     for (SimulatedDirectory directory : directories.values()) {
       directory.addFilesTo(files);
     }
     return files;
   }
 
-  /** Another disk that holds what a power cut would leave that takes all it may. */
+  /** Returns a copy with only the durable data, as after a worst-case power cut. */
   public SimulatedDisk onDisk(Prng itsRandom) {
     SimulatedDisk copy = new SimulatedDisk(itsRandom, FORCE_AT_ONCE);
     directories.forEach((path, directory) -> copy.directories.put(path, directory.onDisk()));
     return copy;
   }
 
-  /** Another disk that holds what a process sees now: a copy made while one runs. */
+  /** Returns a copy that includes unsynced data, like a backup of a running machine. */
   public SimulatedDisk asSeen(Prng itsRandom) {
     SimulatedDisk copy = new SimulatedDisk(itsRandom, FORCE_AT_ONCE);
     directories.forEach((path, directory) -> copy.directories.put(path, directory.asSeen()));
     return copy;
   }
 
-  /** From now on it holds what the other one does; both share its files. */
+  /**
+   * Replaces this disk's contents with those of {@code other}. The files are shared, not copied.
+   */
   public void replaceWith(SimulatedDisk other) {
     counts.replaced++;
     directories.clear();
@@ -213,12 +254,12 @@ public final class SimulatedDisk {
     locks.clear();
   }
 
-  /** A file of that directory, if it is there. */
+  /** Returns the file at {@code path}, or null if there is none. */
   public @Nullable SimulatedFile named(Path path) {
     return find(path);
   }
 
-  // What a process can ask for; its ProcessDisk stands before each.
+  // File operations, which a process reaches through its ProcessDisk.
 
   void createDirectories(Path directory) {
     for (Path at = directory; at != null; at = at.getParent()) {
@@ -275,7 +316,7 @@ public final class SimulatedDisk {
 
   void rename(Path from, Path to) throws IOException {
     if (!directoryOf(from).equals(directoryOf(to))) {
-      throw new IOException("from " + from + " to " + to + " leaves the directory");
+      throw new IOException("cannot rename " + from + " to " + to + ": the directories differ");
     }
     directoryOf(to).change(name(from), name(to), file(from));
   }
@@ -331,7 +372,7 @@ public final class SimulatedDisk {
     }
   }
 
-  /** Without the zeros that fill up the last unit: the next write puts something there. */
+  /** Returns the length without trailing zero padding, which the next write overwrites. */
   private int content(ByteBuffer added) {
     int end = added.remaining();
     while (writeUnit > 1
@@ -342,7 +383,10 @@ public final class SimulatedDisk {
     return end;
   }
 
-  /** The process dies in it: nobody was told that it is written, though all of it may be. */
+  /**
+   * Performs a write interrupted by a crash. The listener is not notified, even if all bytes were
+   * written.
+   */
   void writeTorn(SimulatedFile file, ByteBuffer source, long position) throws IOException {
     requireRoom(full && position + source.remaining() > file.size());
     file.write(source, position, random);

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file's two contents: what its page cache shows and, for the 512-byte sectors in which the
- * disk differs, what the disk has (docs/development.md). Pages of zeros take no memory.
+ * A file on a {@link SimulatedDisk}. It stores the cached contents and, for each 512-byte sector
+ * that differs on disk, the durable contents. Pages that only ever held zeros use no memory.
  */
 public final class SimulatedFile {
   public static final int SECTOR = 512;
@@ -17,19 +17,19 @@ public final class SimulatedFile {
   private static final byte[] ZEROS = new byte[PAGE];
   private static final ByteBuffer ZERO_PAGE = ByteBuffer.wrap(ZEROS).asReadOnlyBuffer();
 
-  /** The masks have a bit for each of the page's eight sectors. */
+  /** One page of the file. Each mask has one bit for each of its eight sectors. */
   private static final class Page {
     private final int number;
     private final byte[] cache = new byte[PAGE];
     private byte @Nullable [] disk;
 
-    /** Sectors whose content on disk is {@link #disk}'s and not the cache's. */
+    /** Sectors whose durable contents are in {@link #disk} because they differ from the cache. */
     private int differs;
 
-    /** Of these, what the next force writes. */
+    /** The differing sectors that the next fsync will write. */
     private int dirty;
 
-    /** Of these, what a force on its way writes. */
+    /** The differing sectors that an fsync in progress is writing. */
     private int inFlight;
 
     Page(int number) {
@@ -45,7 +45,7 @@ public final class SimulatedFile {
 
   private boolean watched = true;
 
-  /** Whether the disk's watch hears of what is written to it. */
+  /** Sets whether writes to this file are reported to the disk's listener. */
   void watched(boolean itIs) {
     watched = itIs;
   }
@@ -54,7 +54,7 @@ public final class SimulatedFile {
     return watched;
   }
 
-  /** One force. It covers the sectors that were dirty when it was called. */
+  /** An fsync in progress. It covers the sectors that were dirty when it was called. */
   final class Force {
     private final List<Page> pages = new ArrayList<>();
     private final int[] sectors;
@@ -70,7 +70,7 @@ public final class SimulatedFile {
       }
     }
 
-    /** It has returned: what it covers is on disk. */
+    /** Makes the covered sectors and the file length durable. */
     void succeed() {
       for (int i = 0; i < sectors.length; i++) {
         Page page = pages.get(i);
@@ -81,8 +81,8 @@ public final class SimulatedFile {
     }
 
     /**
-     * It has failed: the pages count as clean, the disk has what it had, and a later force writes
-     * nothing (Rebello, ATC'20).
+     * Marks the sectors clean without writing them, so a later fsync skips them (Rebello et al.,
+     * ATC 2020).
      */
     void fail() {
       for (int i = 0; i < sectors.length; i++) {
@@ -100,7 +100,10 @@ public final class SimulatedFile {
     return size;
   }
 
-  /** What stands there is no longer what was written: on the disk and in the cache. */
+  /**
+   * Silently corrupts the file at {@code from}: XORs it with {@code bytes} if {@code flips} is set,
+   * and overwrites it otherwise.
+   */
   public void damage(long from, byte[] bytes, boolean flips) {
     for (int i = 0; i < bytes.length; i++) {
       Page page = pageAt((int) ((from + i) / PAGE));
@@ -111,7 +114,7 @@ public final class SimulatedFile {
     }
   }
 
-  /** Whether a power cut would leave all of these bytes as they are read now. */
+  /** Returns whether all bytes in {@code [from, to)} are durable. */
   public boolean isOnDisk(long from, long to) {
     if (to > diskSize) {
       return false;
@@ -147,7 +150,9 @@ public final class SimulatedFile {
     return length;
   }
 
-  /** Compared page by page, so that zeros written ahead cost no loop over their bytes. */
+  /**
+   * Returns whether the buffer is all zeros. Compares a page at a time to keep preallocation fast.
+   */
   static boolean isZero(ByteBuffer source) {
     for (int at = source.position(); at < source.limit(); at += PAGE) {
       int count = Math.min(PAGE, source.limit() - at);
@@ -159,8 +164,8 @@ public final class SimulatedFile {
   }
 
   /**
-   * How many of the buffer's first bytes, in whole sectors, say what the file says already: who
-   * writes whole pages repeats what stands before the new in the first one.
+   * Returns how many leading bytes, in whole sectors, equal the file's contents. A page-aligned
+   * write repeats the existing start of its first page.
    */
   int sectorsAlike(ByteBuffer source, long position) {
     if (position % SECTOR != 0) {
@@ -206,12 +211,13 @@ public final class SimulatedFile {
     for (int sector = from / SECTOR; sector <= (from + count - 1) / SECTOR; sector++) {
       int bit = 1 << sector;
       if (saysTheSame(page, sector, from, chunk, count)) {
-        page.dirty |= page.differs & ~page.inFlight & bit; // what a failed force left is due again
+        // Retry a sector left by a failed fsync.
+        page.dirty |= page.differs & ~page.inFlight & bit;
         continue;
       }
       boolean early = (page.dirty & bit) != 0 && random.nextInt(4) == 0;
       if (early || (page.inFlight & bit) != 0) {
-        page.carry(bit); // write-back may run at any time; a force on its way must have its content
+        page.carry(bit); // Persist the old contents: by write-back, or for the fsync in progress.
       }
       if ((page.differs & bit) == 0) {
         if (page.disk == null) {
@@ -252,15 +258,15 @@ public final class SimulatedFile {
   }
 
   /**
-   * The cache is gone: each sector that no force had carried survives with that probability, each
-   * alone or, if {@code wholePages}, with its block of 4096 bytes. Of a block that was being
-   * written each other sector is spoilt with the other probability.
+   * Discards the cache. Each unsynced sector, or each page if {@code wholePages} is set, survives
+   * with probability {@code survival}. The other sectors of a page being written are corrupted with
+   * probability {@code spoilt}.
    */
   void powerCut(
       double survival, boolean wholePages, double spoilt, Prng random, DiskCounts counts) {
     long end = diskSize;
     if (size > diskSize && random.chance(survival)) {
-      end = size; // the length may be on disk without the data
+      end = size; // The length can become durable without the data.
     }
     for (Page page : behind) {
       int kept = kept(survival, wholePages, random) & (page.dirty | page.inFlight);
@@ -320,7 +326,8 @@ public final class SimulatedFile {
   }
 
   /**
-   * Memory is short: what counts as clean is read from the disk again, after a failed force too.
+   * Evicts clean sectors from the cache, so those left by a failed fsync revert to their durable
+   * contents.
    */
   void evict() {
     for (Page page : behind) {
@@ -331,12 +338,12 @@ public final class SimulatedFile {
     behind.removeIf(page -> page.differs == 0);
   }
 
-  /** The content that a process sees, and all of it on disk. */
+  /** Returns a fully durable copy of the cached contents. */
   SimulatedFile asSeen() {
     return copy(false);
   }
 
-  /** The content on disk alone: what a power cut leaves that takes all it may. */
+  /** Returns a copy of only the durable contents, as after a worst-case power cut. */
   SimulatedFile onDisk() {
     return copy(true);
   }
@@ -358,7 +365,7 @@ public final class SimulatedFile {
     return copy;
   }
 
-  /** A segment's footer begins so (docs/design/formats.md). */
+  /** Returns whether the buffer holds a segment footer (docs/design/formats.md). */
   static boolean isSeal(ByteBuffer source) {
     int at = source.position();
     return source.remaining() >= 4

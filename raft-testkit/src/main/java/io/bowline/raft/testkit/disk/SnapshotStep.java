@@ -1,19 +1,19 @@
 package io.bowline.raft.testkit.disk;
 
-/** A part of a snapshot's way, as a disk sees it. */
+/** A step in a snapshot's lifecycle that can be recognised from disk operations. */
 public enum SnapshotStep {
-  /** A node writes its own state down. */
+  /** The node writes a snapshot of its own state. */
   WRITE,
-  /** A snapshot gets its name, or an older one goes. */
+  /** A snapshot is renamed into place, or an older one is deleted. */
   PUBLISH,
-  /** A leader's snapshot comes. */
+  /** The node receives a snapshot from the leader. */
   RECEIVE,
-  /** The log begins anew behind it. */
+  /** The log is reset to start after a received snapshot. */
   INSTALL,
-  /** The oldest files of the log go. */
+  /** The oldest log segments are deleted. */
   COMPACT;
 
-  /** Whether a node is there only when a leader sends it a snapshot. */
+  /** Returns whether this step occurs only when a leader sends a snapshot. */
   public boolean isOfTransfer() {
     return this == RECEIVE || this == INSTALL;
   }

@@ -4,14 +4,17 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** How far a process is with its snapshots, by the names of the files that it changes. */
+/** Infers a process's current {@link SnapshotStep} from the names of the files that it modifies. */
 public final class SnapshotStepTracker {
   private static final Path RECEIVED = Path.of("received.tmp");
   private static final Path OWN = Path.of("new.tmp");
   private static final Path LOG = Path.of("log");
   private static final Path SNAPSHOTS = Path.of(SnapshotFiles.DIRECTORY);
 
-  /** The name is made durable, older snapshots go; a new file of the log, its name, old ones go. */
+  /**
+   * Disk modifications attributed to an install: syncing the snapshot's name, deleting older
+   * snapshots, creating a log segment and deleting the old ones.
+   */
   private static final int CHANGES_OF_AN_INSTALL = 8;
 
   private @Nullable SnapshotStep current;
@@ -22,24 +25,24 @@ public final class SnapshotStepTracker {
 
   SnapshotStepTracker() {}
 
-  /** The step of the change that is made now; null if it is of no snapshot. */
+  /** Returns the step of the current modification, or null if it is unrelated to snapshots. */
   public @Nullable SnapshotStep current() {
     return current;
   }
 
-  /** Does something once, right before the {@code changes}-th change of that step. */
+  /** Runs {@code then} once, just before the {@code changes}-th modification of the given step. */
   public void await(SnapshotStep step, int changes, Runnable then) {
     awaited = step;
     changesLeft = changes;
     reached = then;
   }
 
-  /** Nobody waits any more. */
+  /** Cancels the action registered with {@link #await}. */
   public void forget() {
     awaited = null;
   }
 
-  /** That file is about to change, or to go. */
+  /** Called before a file is modified, renamed or deleted. */
   void changes(Path file, boolean goes) {
     current = step(file, goes);
     if (current != null && current == awaited && --changesLeft <= 0) {
@@ -48,7 +51,7 @@ public final class SnapshotStepTracker {
     }
   }
 
-  /** That file has another name now. */
+  /** Called after a file was renamed. */
   void renamed(Path from) {
     installs = from.endsWith(RECEIVED) ? CHANGES_OF_AN_INSTALL : installs;
   }
@@ -67,7 +70,7 @@ public final class SnapshotStepTracker {
     return ofInstall(goes && file.toString().endsWith(".log") ? SnapshotStep.COMPACT : null);
   }
 
-  /** What follows the name of a leader's snapshot belongs to its install. */
+  /** Attributes the modifications that follow the rename of a received snapshot to its install. */
   private @Nullable SnapshotStep ofInstall(@Nullable SnapshotStep otherwise) {
     if (installs == 0) {
       return otherwise;

@@ -1,9 +1,8 @@
 /**
- * The disk of one simulated machine: what its cache shows, what stands on it, and what a crash or a
- * power cut leaves of both. Uses {@code simulation} only. Begin with {@code SimulatedDisk}.
+ * The simulated disk: cached and durable contents, I/O errors, and the effects of crashes and power
+ * cuts. {@code SimulatedDisk} describes the fault model.
  *
- * <p>Nothing here is for embedders: what is public is so for the other packages of the testkit
- * only, and may change with each release.
+ * <p>Internal to the testkit; may change in any release.
  */
 @NullMarked
 package io.bowline.raft.testkit.disk;

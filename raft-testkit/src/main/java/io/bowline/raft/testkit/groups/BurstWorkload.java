@@ -6,7 +6,7 @@ import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.util.List;
 
-/** Writes and reads in bursts, so that each group is busy for a while and rests for a while. */
+/** Writes and reads in bursts, so that each group alternates between busy and quiesced. */
 final class BurstWorkload {
   private final MultiGroupCluster world;
   private final Prng random;
@@ -35,7 +35,7 @@ final class BurstWorkload {
     stopped = true;
   }
 
-  /** To anybody who believes to lead; a read also to another member. */
+  /** Calls a node that believes it is the leader. Reads may also go to any other member. */
   private void call(ReferenceGroup group) {
     List<Integer> leaders = world.leaders(group);
     boolean reads = random.nextInt(3) == 0;

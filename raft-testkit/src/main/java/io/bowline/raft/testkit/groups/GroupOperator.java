@@ -20,9 +20,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Destroys a group and makes another one under its id, or moves a member to another host. One thing
- * at a time, and each step again and again until it is done. Sometimes a request stalls in the
- * network and arrives after later steps have superseded it.
+ * A simulated operator that destroys and recreates groups and moves replicas between hosts. It runs
+ * one operation at a time and retries each step until it succeeds. Sometimes a request stalls in
+ * the network and arrives after later steps have superseded it.
  */
 final class GroupOperator {
   private static final long SECOND = 1_000_000_000L;
@@ -54,7 +54,7 @@ final class GroupOperator {
     }
   }
 
-  /** To a host that has no member of it. */
+  /** Moves a replica of a random group to a host that has none. */
   void moveOne() {
     ReferenceGroup group = choose();
     if (group != null && world.hosts.size() > group.slots.size()) {
@@ -124,7 +124,10 @@ final class GroupOperator {
     return of.get(random.nextInt(of.size()));
   }
 
-  /** At an index, for without one a wish that was done unbeknown is refused as a mistake. */
+  /**
+   * Replaces a member at an expected membership index. Without the index, retrying a change that
+   * had already succeeded would be refused as invalid.
+   */
   private void replace(ReferenceGroup group, int from, int to) {
     long[] read = {0};
     world.simulation.marks().hitIf(group.rests, MultiGroupCoverage.CHANGE_OF_A_GROUP_AT_REST);
@@ -152,7 +155,10 @@ final class GroupOperator {
     world.simulation.marks().hit(MultiGroupCoverage.MEMBER_MOVED_TO_ANOTHER_HOST);
   }
 
-  /** Often one of those hosts is started again behind it: only a start can bring it back. */
+  /**
+   * Destroys replicas and often restarts one of their hosts, to check that recovery does not revive
+   * them.
+   */
   private void destroy(ReferenceGroup group, List<Integer> slots, Runnable then) {
     FoundingId founding = Objects.requireNonNull(group.founding);
     insist(
@@ -166,7 +172,7 @@ final class GroupOperator {
           }
           world.after(
               5 * SECOND,
-              "the operator goes on",
+              "check replicas destroyed",
               () -> {
                 slots.forEach(slot -> requireGone(group, slot));
                 then.run();
@@ -190,7 +196,7 @@ final class GroupOperator {
         && running.directory != null
         && running.directory.groups().contains(group.id)) {
       throw world.simulation.failure(
-          "DESTROYED_STAYS", Names.id(slot) + " has " + group.id + " again");
+          "DESTROYED_STAYS", Names.id(slot) + " revived its destroyed replica of " + group.id);
     }
   }
 
@@ -207,7 +213,7 @@ final class GroupOperator {
         });
   }
 
-  /** Each attempt by whichever host runs, until all have done it. */
+  /** Retries a request through random hosts until all its targets have completed it. */
   private void insist(
       Function<GroupAdmin, CompletableFuture<GroupsOutcome<NodeId>>> wish, Runnable then) {
     this.<GroupsOutcome<NodeId>>repeat(
@@ -224,13 +230,15 @@ final class GroupOperator {
     return node == null ? null : node.admin().within(Duration.ofSeconds(1));
   }
 
-  /** An attempt is null if there is nobody to ask. */
+  /**
+   * Retries every three seconds until done. {@code attempt} returns null if no node is available.
+   */
   private <T> void repeat(
       Supplier<@Nullable CompletableFuture<T>> attempt, Predicate<T> isDone, Runnable then) {
     CompletableFuture<T> outcome = attempt.get();
     world.after(
         3 * SECOND,
-        "the operator looks",
+        "operator checks outcome",
         () -> {
           if (outcome != null && outcome.isDone() && isDone.test(outcome.join())) {
             then.run();

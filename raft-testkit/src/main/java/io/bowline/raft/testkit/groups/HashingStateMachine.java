@@ -10,7 +10,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 
 /**
- * A state machine that counts and hashes its commands, and shows each state to its {@link
+ * A state machine that counts and hashes its commands and checks each state against its {@link
  * ReferenceGroup}.
  */
 final class HashingStateMachine implements StateMachine<String, Long>, Snapshottable {

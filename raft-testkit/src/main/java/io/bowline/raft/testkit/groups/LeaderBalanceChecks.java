@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Checks each decision of a balancer as it goes on the wire (protocol 38). */
+/** Checks each decision of the leader balancer as it is sent (protocol 38). */
 final class LeaderBalanceChecks {
   private static final long SECOND = 1_000_000_000L;
 
@@ -18,20 +18,22 @@ final class LeaderBalanceChecks {
 
   private final MultiGroupCluster world;
 
-  /** By the slot of the host that has decided them, in this life of it. */
+  /** The decisions of each host since its last start, by slot. */
   private final Map<Integer, List<Decided>> decided = new TreeMap<>();
 
   private final Set<HostMessage.Move> ended = new LinkedHashSet<>();
   private int count;
 
-  /** Since then no fault has cut a host off: all agree on who decides. */
+  /**
+   * The time since which no host has been partitioned, so that all agree on which host balances.
+   */
   long wholeSince = Long.MAX_VALUE;
 
   LeaderBalanceChecks(MultiGroupCluster world) {
     this.world = world;
   }
 
-  /** Of the moves that were decided. */
+  /** Returns the number of leadership moves decided so far. */
   int count() {
     return count;
   }
@@ -47,7 +49,7 @@ final class LeaderBalanceChecks {
     } else if (word instanceof HostMessage.Move move) {
       List<Decided> own = decided.computeIfAbsent(slot, any -> new ArrayList<>());
       Decided now = new Decided(move, world.simulation.now());
-      if (!own.contains(now)) { // it is told to each host
+      if (!own.contains(now)) { // A decision is broadcast; count it once.
         check(slot, now, own);
         own.add(now);
         count++;
@@ -63,14 +65,14 @@ final class LeaderBalanceChecks {
       require(
           ended.contains(earlier.move()) || ago > 9 * SECOND,
           "ONE_MOVE_AT_A_TIME",
-          what + " while " + earlier.move() + " runs");
+          what + " while " + earlier.move() + " is in progress");
       require(
           !earlier.move().group().equals(now.move().group()) || ago > 59 * SECOND,
           "MOVED_GROUP_STAYS",
-          what + " " + ago / SECOND + " s behind its last move");
+          what + " only " + ago / SECOND + " s after the group's last move");
     }
-    // it has been heard to live within 6 s, by a look that is at most 2 s old; a word may have been
-    // held
+    // The balancer treats a host as alive for 6 s and its view may be 2 s old. Allow extra time
+    // for delayed messages.
     boolean isWhole = now.at() - 10 * SECOND > wholeSince;
     require(
         !isWhole || world.hosts.get(Names.slot(now.move().to())).downNanos() < 9 * SECOND,
@@ -89,8 +91,8 @@ final class LeaderBalanceChecks {
   }
 
   /**
-   * A group whose leader leads two more than another of its members that runs; null if there is
-   * none.
+   * Returns a group whose leader's host leads at least two more groups than the host of another
+   * running member, or null if there is none.
    */
   @Nullable ReferenceGroup uneven() {
     int[] led = new int[world.hosts.size()];

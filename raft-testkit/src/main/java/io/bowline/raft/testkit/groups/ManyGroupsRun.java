@@ -16,19 +16,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One seed in a world of many groups: calls and faults for a while; then all is healed, and must
- * serve, be even and fall silent; then something fails at rest, where no call would find it out.
+ * Runs one seed of the multi-group simulation.
+ *
+ * <p>The run starts with calls and faults. After healing, every group must serve writes, leaders
+ * must be balanced and all groups must quiesce. A final fault then checks that quiesced groups
+ * detect failures without any call to wake them.
  */
 public final class ManyGroupsRun {
   private static final long SECOND = 1_000_000_000L;
 
-  /**
-   * Of a rest, of a fail-over with votes that split, and of a balancer that must wait a minute
-   * twice.
-   */
+  /** How long quiesced groups must stay silent. */
   private static final long QUIET = 5 * SECOND;
 
+  /** Time allowed for a failover, including split votes. */
   private static final long FAIL_OVER = 12 * SECOND;
+
+  /** Time allowed for balancing, including two one-minute cooldowns. */
   private static final long BALANCED = 200 * SECOND;
 
   private final Simulation simulation;
@@ -38,9 +41,9 @@ public final class ManyGroupsRun {
   private final MultiGroupFaultInjector troubles;
 
   /**
-   * The run of that seed.
+   * Prepares the run for a seed.
    *
-   * @param text gets a line for each event; null for none
+   * @param text receives one trace line per event; may be null
    */
   public ManyGroupsRun(long seed, @Nullable Appendable text) {
     this.simulation = new Simulation(seed, text);
@@ -50,17 +53,20 @@ public final class ManyGroupsRun {
     this.troubles = new MultiGroupFaultInjector(world, operator);
   }
 
-  /** Whether a campaign has this world beside the other one for that seed: one in 32. */
+  /**
+   * Returns whether a campaign also runs this simulation for the seed, which is true for one seed
+   * in 32.
+   */
   public static boolean isDrawnBy(long seed) {
     return (Prng.mix(seed) & 31) == 0;
   }
 
   /**
-   * Runs it, once.
+   * Runs the simulation. Call at most once.
    *
-   * @param marks hears of its rare events
-   * @return the hash of all that has happened
-   * @throws SimulationFailure if a check has seen what must not be
+   * @param marks receives the coverage points reached
+   * @return the trace hash
+   * @throws SimulationFailure if a check fails
    */
   public long run(Marks marks) {
     world.hosts.forEach(SimulatedHost::start);
@@ -72,9 +78,12 @@ public final class ManyGroupsRun {
         .hitIf(elections() >= world.groups.size(), MultiGroupCoverage.LEADERS_BEFORE_A_TIMEOUT);
     simulation.runUntil(SECOND * simulation.random("length").nextInt(10, 40));
     troubles.heal();
-    simulation.run(Duration.ofSeconds(8)); // pauses end, and those that are down start
+    simulation.run(Duration.ofSeconds(8)); // Let pauses end and crashed hosts restart.
     world.moves.wholeSince = simulation.now();
-    await("GROUPS_SERVE", 60 * SECOND, () -> operator.isBusy() ? "an operator still waits" : null);
+    await(
+        "GROUPS_SERVE",
+        60 * SECOND,
+        () -> operator.isBusy() ? "an operator request is still pending" : null);
     callers.stop();
     serveAll();
     simulation.runUntil(Math.max(simulation.now(), troubles.copiesUntil));
@@ -92,7 +101,7 @@ public final class ManyGroupsRun {
     return simulation.trace().hash();
   }
 
-  /** Each takes one more write, and all replicas have all that was ever applied. */
+  /** Checks that each group commits another write and that all replicas catch up. */
   private void serveAll() {
     for (ReferenceGroup group : world.groups.values()) {
       long before = group.applied();
@@ -106,7 +115,7 @@ public final class ManyGroupsRun {
             world
                 .leaders(group)
                 .forEach(slot -> simulation.run(() -> callers.call(group, slot, false)));
-            return group.id + " takes no write";
+            return group.id + " has not committed a write";
           });
     }
     await("GROUPS_CATCH_UP", 2 * FAIL_OVER, () -> any(this::lagging));
@@ -118,13 +127,20 @@ public final class ManyGroupsRun {
       HashingStateMachine replica = running == null ? null : running.replicas.get(group.id);
       if (!world.hosts.get(slot).staysDown
           && (replica == null || replica.count() < group.applied())) {
-        return Names.id(slot) + " has not all " + group.applied() + " commands of " + group.id;
+        return Names.id(slot)
+            + " has not applied all "
+            + group.applied()
+            + " commands of "
+            + group.id;
       }
     }
     return null;
   }
 
-  /** The balancer ends, all groups rest and keep their leaders, and the logs are small. */
+  /**
+   * Checks that balancing finishes, all groups quiesce and stay quiesced, and the shared logs stay
+   * bounded.
+   */
   private void settle() {
     await(
         "BALANCER_ENDS",
@@ -134,17 +150,21 @@ public final class ManyGroupsRun {
           return uneven == null
               ? any(
                   group ->
-                      world.leaders(group).size() == 1 ? null : group.id + " has not one leader")
-              : uneven.id + " could still move";
+                      world.leaders(group).size() == 1
+                          ? null
+                          : group.id + " does not have exactly one leader")
+              : uneven.id + " is still unbalanced";
         });
     await(
         "GROUPS_REST",
         4 * QUIET,
-        () -> simulation.now() - world.spokeAt > 3 * SECOND ? null : "a group still speaks");
+        () ->
+            simulation.now() - world.spokeAt > 3 * SECOND
+                ? null
+                : "a group is still sending messages");
     long spoke = world.spokeAt;
     simulation.runUntil(simulation.now() + QUIET);
-    require(
-        world.spokeAt == spoke, "GROUPS_REST", "a rest has ended although nothing has happened");
+    require(world.spokeAt == spoke, "GROUPS_REST", "a quiesced group woke without cause");
     for (SimulatedHost host : world.hosts) {
       SimulatedHost.Running running = host.running();
       if (running != null && running.directory != null) {
@@ -156,13 +176,17 @@ public final class ManyGroupsRun {
                 + " has "
                 + directory.logBytes()
                 + " bytes of log for "
-                + directory.liveBytes());
+                + directory.liveBytes()
+                + " live bytes");
       }
     }
     await("REST_NEEDS_NO_TIMER", 12 * QUIET, this::timers);
   }
 
-  /** One for each other host, and the balancer's; those of calls and snapshots run out. */
+  /**
+   * Describes a host with too many timers, or returns null. An idle host needs one per peer and one
+   * for the balancer; call and snapshot timers must expire.
+   */
   private @Nullable String timers() {
     for (SimulatedHost host : world.hosts) {
       SimulatedHost.Running running = host.running();
@@ -173,7 +197,9 @@ public final class ManyGroupsRun {
     return null;
   }
 
-  /** Nobody calls: only the roll call can tell the groups. */
+  /**
+   * Injects a fault while all groups are quiesced, so that only coalesced heartbeats can detect it.
+   */
   private void failAtRest(Prng random) {
     SimulatedHost host = world.hosts.get(random.nextInt(world.hosts.size()));
     ReferenceGroup group =
@@ -187,7 +213,10 @@ public final class ManyGroupsRun {
     }
   }
 
-  /** Those members end without a word on hosts that live; then so many of the others must lead. */
+  /**
+   * Closes replicas abruptly on running hosts and waits until the group has the expected number of
+   * leaders.
+   */
   private void end(ReferenceGroup group, List<Integer> slots, int leaders) {
     slots.forEach(
         slot ->
@@ -206,7 +235,7 @@ public final class ManyGroupsRun {
     serveAll();
   }
 
-  /** Its connections stay, and carry nothing. */
+  /** Isolates a host by holding its messages while its connections stay open. */
   private void cutOff(SimulatedHost host) {
     world.moves.wholeSince = Long.MAX_VALUE;
     world.network.failsAgain(NetworkSettings.calm());
@@ -223,7 +252,7 @@ public final class ManyGroupsRun {
             any(
                 group ->
                     world.leaders(group).contains(host.slot)
-                        ? group.id + " is still led where no quorum is heard"
+                        ? group.id + " still has a leader on the isolated host"
                         : null));
     await(
         "REST_ENDS",
@@ -250,8 +279,8 @@ public final class ManyGroupsRun {
   }
 
   /**
-   * protocol 39: it asks for votes where the lot falls on it, and only the balancer changes a
-   * leader.
+   * Checks that a restarting host deposes no leader, although it campaigns early for some groups.
+   * Only the balancer may move leaders (protocol 39).
    */
   private void startBesideLeaders(SimulatedHost host) {
     long elections = elections();
@@ -261,7 +290,7 @@ public final class ManyGroupsRun {
     require(
         elections() - elections <= world.moves.count() - moves,
         "START_KEEPS_LEADERS",
-        "the start of " + Names.id(host.slot) + " has cost a leader that lived");
+        "starting " + Names.id(host.slot) + " deposed a healthy leader");
   }
 
   private long elections() {
@@ -276,7 +305,7 @@ public final class ManyGroupsRun {
         .orElse(null);
   }
 
-  /** Until there is no problem; it is looked at ten times a second. */
+  /** Polls every 100 ms until {@code problem} returns null, and fails the check on timeout. */
   private void await(String check, long withinNanos, Supplier<@Nullable String> problem) {
     long limit = simulation.now() + withinNanos;
     for (String now = problem.get(); now != null; now = problem.get()) {
@@ -287,7 +316,7 @@ public final class ManyGroupsRun {
 
   private void require(boolean holds, String check, String what) {
     if (!holds) {
-      throw simulation.failure(check, "in the world of many groups " + what);
+      throw simulation.failure(check, "multi-group simulation: " + what);
     }
   }
 }

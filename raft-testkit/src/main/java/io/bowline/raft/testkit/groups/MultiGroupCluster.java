@@ -14,7 +14,10 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 
-/** Three to five hosts and their groups, drawn by a seed. The first group is on all hosts. */
+/**
+ * Three to five simulated hosts with randomly placed groups. The first group has a replica on every
+ * host.
+ */
 final class MultiGroupCluster {
   static final GroupId EVERYWHERE = GroupId.of("g0");
 
@@ -56,7 +59,7 @@ final class MultiGroupCluster {
     return Objects.requireNonNull(groups.get(id));
   }
 
-  /** The members that believe that they lead it. */
+  /** Returns the slots of the members that believe they lead the group. */
   List<Integer> leaders(ReferenceGroup group) {
     return group.slots.stream()
         .filter(

@@ -4,7 +4,7 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare events of a world of many groups. */
+/** Coverage points for the multi-group simulation. */
 public enum MultiGroupCoverage implements Mark {
   MANY_GROUPS_RAN,
   LEADERS_BEFORE_A_TIMEOUT,

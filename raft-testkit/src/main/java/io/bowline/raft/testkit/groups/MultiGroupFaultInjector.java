@@ -7,7 +7,9 @@ import io.bowline.raft.testkit.simulation.Prng;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The faults of a world of many groups, one every second or two; each ends by itself. */
+/**
+ * Injects a random temporary fault into the multi-group simulation every 1.5 seconds on average.
+ */
 final class MultiGroupFaultInjector {
   private static final long SECOND = 1_000_000_000L;
 
@@ -16,7 +18,7 @@ final class MultiGroupFaultInjector {
   private final Prng random;
   private boolean stopped;
 
-  /** Copies of old messages may arrive until then, and end a rest. */
+  /** Until this time, duplicates of old messages may arrive and wake a quiesced group. */
   long copiesUntil;
 
   MultiGroupFaultInjector(MultiGroupCluster world, GroupOperator operator) {
@@ -28,7 +30,7 @@ final class MultiGroupFaultInjector {
   void begin() {
     world.after(
         random.exponential(3 * SECOND / 2),
-        "a trouble",
+        "inject fault",
         () -> {
           if (!stopped) {
             strike(
@@ -47,7 +49,7 @@ final class MultiGroupFaultInjector {
       case 5 -> host.disk.failForces(1);
       case 6 -> {
         host.disk.full(true);
-        world.after(nanos, "room again", () -> host.disk.full(false));
+        world.after(nanos, "free disk space", () -> host.disk.full(false));
       }
       case 7 -> world.hosts.forEach(other -> cut(host, other, nanos));
       case 8 -> cut(host, world.hosts.get(random.nextInt(world.hosts.size())), nanos);
@@ -59,7 +61,10 @@ final class MultiGroupFaultInjector {
     }
   }
 
-  /** A power cut soon behind a crash takes what the start between them has only read. */
+  /**
+   * Crashes a host or cuts its power. A second failure may follow the restart, to lose data that
+   * recovery read but did not sync.
+   */
   private void die(SimulatedHost host, long nanos) {
     if (random.nextBoolean()) {
       host.powerCut(random.nextBoolean() ? 0 : random.nextDouble());
@@ -68,7 +73,7 @@ final class MultiGroupFaultInjector {
       host.crash();
       world.after(nanos, "starts", host::start);
       if (random.nextBoolean()) {
-        world.after(nanos + random.nextLong(SECOND), "dies again", () -> dieUnlessStopped(host));
+        world.after(nanos + random.nextLong(SECOND), "crash again", () -> dieUnlessStopped(host));
       }
     }
   }
@@ -79,7 +84,7 @@ final class MultiGroupFaultInjector {
     }
   }
 
-  /** In the middle of a call to the disk. */
+  /** Schedules a crash during a disk operation. */
   private void arm(SimulatedHost host, long nanos) {
     SimulatedHost.Running running = host.running();
     if (running != null) {
@@ -98,7 +103,7 @@ final class MultiGroupFaultInjector {
             }
           };
       block.accept(true);
-      world.after(nanos, "the path opens", () -> block.accept(false));
+      world.after(nanos, "end partition", () -> block.accept(false));
     }
   }
 
@@ -116,7 +121,7 @@ final class MultiGroupFaultInjector {
           nodes
               .get(random.nextInt(nodes.size()))
               .closeAsync()
-              .thenRun(() -> world.after(nanos, "opens it again", host::openGroups));
+              .thenRun(() -> world.after(nanos, "reopen group", host::openGroups));
     }
   }
 
@@ -130,7 +135,7 @@ final class MultiGroupFaultInjector {
     rates.resets = rate / 20;
   }
 
-  /** Everything is whole, or will be in some seconds. */
+  /** Stops injecting faults. Those still active end within a few seconds. */
   void heal() {
     stopped = true;
     copiesUntil = Math.min(copiesUntil, world.simulation.now() + 60 * SECOND);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** A host's transport, whose messages and words the checks see. */
+/** Wraps a host's transport to report its Raft messages and host messages to the checks. */
 record ObservedTransport(MultiGroupCluster world, int slot, Transport real) implements Transport {
   @Override
   public boolean send(GroupId group, Peer to, Message message) {

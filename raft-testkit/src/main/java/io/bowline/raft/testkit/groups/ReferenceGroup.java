@@ -13,27 +13,30 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One group as it must be, outside all hosts: its log, its leaders, and what callers were told. */
+/**
+ * The reference model of one group, kept outside all hosts: its applied commands, its leaders and
+ * the results returned to callers.
+ */
 final class ReferenceGroup {
   final GroupId id;
 
-  /** Of its members; while one moves, of both. */
+  /** The members' slots. During a move, this includes both source and target. */
   final List<Integer> slots;
 
-  /** Of commands that any replica has applied, the hash behind each. */
+  /** The state hash after each command that any replica has applied. */
   private final List<Long> hashes = new ArrayList<>();
 
   private final Map<Long, Integer> leaders = new TreeMap<>();
   private final Simulation simulation;
   private long told;
 
-  /** From when it is destroyed until its successor is made. */
+  /** True from the start of the group's destruction until it has been recreated. */
   boolean isGoing;
 
-  /** Known once a call was answered. */
+  /** The bootstrap ID, or null until a call has succeeded. */
   @Nullable FoundingId founding;
 
-  /** Whether the last thing that it has said was about a rest. */
+  /** Whether the group's latest message was a quiesce request or reply. */
   boolean rests;
 
   ReferenceGroup(Simulation simulation, GroupId id, List<Integer> slots) {
@@ -53,7 +56,7 @@ final class ReferenceGroup {
     return hashes.size();
   }
 
-  /** That were won. */
+  /** Returns the number of elections won. */
   int elections() {
     return leaders.size();
   }
@@ -62,14 +65,14 @@ final class ReferenceGroup {
     return told;
   }
 
-  /** Raft paper, Figure 3: State Machine Safety, over all lives of all replicas. */
+  /** Checks State Machine Safety across all replicas and restarts (Raft paper, Figure 3). */
   void applied(int slot, long count, long hash) {
     if (count == hashes.size() + 1) {
       hashes.add(hash);
     } else if (count > hashes.size() || (count > 0 && hashes.get((int) count - 1) != hash)) {
       throw simulation.failure(
           "GROUP_SAME_LOG",
-          Names.id(slot) + " has another state of " + id + " behind command " + count);
+          Names.id(slot) + " has a divergent state for " + id + " after command " + count);
     }
   }
 
@@ -81,12 +84,15 @@ final class ReferenceGroup {
     }
   }
 
-  /** A call that began when so much had been told has seen that count. */
+  /**
+   * Checks that a reply is at least {@code least}, the minimum implied by calls that completed
+   * before this one began.
+   */
   void answered(long least, Outcome.Committed<Long> outcome) {
     if (outcome.reply() < least) {
       throw simulation.failure(
           "GROUP_LINEARIZABLE",
-          id + " answers " + outcome.reply() + " where " + least + " is the least");
+          id + " returned " + outcome.reply() + ", expected at least " + least);
     }
     founding = outcome.founding();
     told = Math.max(told, outcome.reply());

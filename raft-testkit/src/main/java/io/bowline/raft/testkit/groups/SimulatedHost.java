@@ -32,13 +32,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** One machine with a host directory, and the host that runs on it, life after life. */
+/** A machine with a host directory, on which successive multi-group host processes run. */
 final class SimulatedHost {
   static final long SEGMENT_BYTES = 64 << 10;
   private static final Path DIRECTORY = Path.of("/data/host");
   private static final long SECOND = 1_000_000_000L;
 
-  /** One life. */
+  /** The state of one host process. */
   static final class Running {
     final Life life;
     final ProcessDisk disk;
@@ -67,10 +67,10 @@ final class SimulatedHost {
   private int lives;
   private long diedAt;
 
-  /** From then on it only resumes. */
+  /** Once true, later starts resume their groups and never bootstrap. */
   boolean hasBootstrapped;
 
-  /** It is not started again. */
+  /** Whether restarts are disabled. */
   boolean staysDown;
 
   SimulatedHost(MultiGroupCluster world, int slot) {
@@ -84,12 +84,12 @@ final class SimulatedHost {
     this.clock = new SimulatedClock(random.nextLong(1L << 50), random.nextLong(-200, 201));
   }
 
-  /** Null while it is down. */
+  /** Returns the running process, or null if the host is down. */
   @Nullable Running running() {
     return running;
   }
 
-  /** For how long it has been down; 0 if it runs. */
+  /** Returns how long the host has been down, or 0 if it is running. */
   long downNanos() {
     return running == null ? simulation.now() - diedAt : 0;
   }
@@ -98,7 +98,7 @@ final class SimulatedHost {
     return running == null || running.host == null ? Map.of() : running.host.groups();
   }
 
-  @SuppressWarnings("unchecked") // all are made by describe
+  @SuppressWarnings("unchecked") // Every group comes from describe().
   @Nullable RaftNode<String, Long> node(GroupId group) {
     return (RaftNode<String, Long>) nodes().get(group);
   }
@@ -142,7 +142,7 @@ final class SimulatedHost {
     }
   }
 
-  /** Those that are not open. */
+  /** Opens the groups that are not already open. */
   void openGroups() {
     Running now = running;
     if (now == null || now.directory == null) {
@@ -172,7 +172,10 @@ final class SimulatedHost {
             });
   }
 
-  /** Only a disk that fails is a reason to end; then the supervisor starts it again. */
+  /**
+   * Handles a halt or failed start. After an injected disk error the host is restarted; any other
+   * cause fails the run.
+   */
   private void refused(Running life, String problem) {
     if (life.life.isDead()) {
       return;
@@ -182,7 +185,7 @@ final class SimulatedHost {
     simulation.world(
         simulation.now() + SECOND,
         slot,
-        "is started again",
+        "restart after disk error",
         () -> {
           if (!life.life.isDead()) {
             crash();
@@ -222,7 +225,10 @@ final class SimulatedHost {
             });
   }
 
-  /** host-directory O5: those that rest too, although they write nothing. */
+  /**
+   * Checks that a shared log failure halts every group, including quiesced groups that write
+   * nothing (host-directory O5).
+   */
   private void requireAllHalt(Running life) {
     simulation.marks().hit(MultiGroupCoverage.SHARED_LOG_POISONED);
     List<RaftNode<?, ?>> served =
@@ -230,7 +236,7 @@ final class SimulatedHost {
     simulation.world(
         simulation.now() + SECOND / 2,
         slot,
-        "all have halted",
+        "check all groups halted",
         () -> {
           for (RaftNode<?, ?> node : served) {
             if (!life.life.isDead()
@@ -244,7 +250,7 @@ final class SimulatedHost {
         });
   }
 
-  /** The process is gone, the machine is not. */
+  /** Kills the process. The machine keeps its page cache. */
   void crash() {
     end();
     disk.processCrash();

@@ -1,5 +1,6 @@
 /**
- * A world of many groups in host directories, which rest and are balanced (docs/development.md).
+ * Simulations of hosts that run many groups on a shared log. They cover quiescing, leader
+ * balancing, and creating, moving and destroying replicas (docs/development.md).
  */
 @NullMarked
 package io.bowline.raft.testkit.groups;

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The addresses of peers that the groups of one node have given to its transport. */
+/** The peer addresses that a node's groups have registered with its transport. */
 final class AddressBook {
   private final Map<GroupId, Map<NodeId, List<String>>> groups = new LinkedHashMap<>();
 
-  /** Over all groups; asked for with each message. */
+  /** Each peer's addresses across all groups, cached because every send needs them. */
   private final Map<NodeId, List<String>> merged = new LinkedHashMap<>();
 
   void put(GroupId group, Map<NodeId, List<String>> addresses) {
@@ -28,7 +28,7 @@ final class AddressBook {
     return groups.getOrDefault(group, Map.of()).containsKey(peer);
   }
 
-  /** All places where that node may be tried. */
+  /** Returns all known addresses of a peer. */
   List<String> of(NodeId peer) {
     return merged.computeIfAbsent(peer, this::merge);
   }
@@ -40,7 +40,7 @@ final class AddressBook {
         .toList();
   }
 
-  /** Where each peer of that group is tried first. */
+  /** Returns the first address of each peer in the group. */
   Map<NodeId, String> first(GroupId group) {
     Map<NodeId, String> first = new TreeMap<>();
     groups.getOrDefault(group, Map.of()).forEach((peer, places) -> first.put(peer, places.get(0)));

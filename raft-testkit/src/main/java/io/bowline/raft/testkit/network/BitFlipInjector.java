@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.network;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.simulation.Prng;
 
-/** Damages a message on its way. */
+/** Corrupts an encoded message in transit. */
 final class BitFlipInjector {
   private BitFlipInjector() {}
 
@@ -14,11 +14,11 @@ final class BitFlipInjector {
   }
 
   /**
-   * One to eight bits. Of entries it is their own checksums that must see it, so only their bytes
-   * flip; what else is sent is protected by the transport.
+   * Flips one to eight bits of one byte. If the message carries entries, the byte is within them,
+   * to test their checksums. The transport is assumed to protect all other data.
    */
   static void flipBits(byte[] bytes, int entryBytes, Prng random) {
-    int behind = entryBytes == 0 ? 0 : Long.BYTES; // the commit index
+    int behind = entryBytes == 0 ? 0 : Long.BYTES; // The commit index follows the entries.
     int length = entryBytes == 0 ? bytes.length : entryBytes;
     int at = bytes.length - behind - length + random.nextInt(length);
     for (int bits = 1 + random.nextInt(8); bits > 0; bits--) {

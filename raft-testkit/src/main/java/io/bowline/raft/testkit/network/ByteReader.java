@@ -4,7 +4,10 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** Reads what {@link ByteWriter} wrote; anything else is an IllegalArgumentException. */
+/**
+ * Reads values written by {@link ByteWriter}. Reading past the end throws {@link
+ * IllegalArgumentException}.
+ */
 final class ByteReader {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
@@ -22,11 +25,11 @@ final class ByteReader {
     return bytes;
   }
 
-  /** Moves over {@code length} bytes and says where they begin. */
+  /** Skips {@code length} bytes and returns the offset of the first. */
   int skip(int length) {
     if (length < 0 || length > bytes.length - at) {
       throw new IllegalArgumentException(
-          length + " bytes were announced at " + at + " of " + bytes.length);
+          "cannot read " + length + " bytes at offset " + at + " of " + bytes.length);
     }
     int from = at;
     at += length;

@@ -11,11 +11,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that was told that its session has expired begins nothing more in it (thesis §6.3): what
- * it had numbered before may be asked again there, for it may have been applied.
+ * Checks that a client starts no new command in a session that it knows has expired (Raft thesis,
+ * section 6.3). It may still retry earlier commands there, because they may have been applied.
  */
 public final class ExpiredSessionChecks {
-  /** One session, as far as it was used. */
+  /** The highest sequence number used in a session, and whether the client knows it has expired. */
   private static final class Known {
     private long numbered;
     private boolean expired;
@@ -25,7 +25,7 @@ public final class ExpiredSessionChecks {
   private final int client;
   private final Map<Long, Known> sessions = new HashMap<>();
 
-  /** In which session each question was asked, by connection and number. */
+  /** The session of each outstanding command, by connection and request ID. */
   private final Map<Object, Map<Long, Known>> asked = new HashMap<>();
 
   public ExpiredSessionChecks(Simulation simulation, int client) {
@@ -33,7 +33,7 @@ public final class ExpiredSessionChecks {
     this.client = client;
   }
 
-  /** It wants to ask that over a connection. */
+  /** Checks requests that the client is about to send. */
   public void asks(Object connection, List<ClientRequest> requests) {
     for (ClientRequest request : requests) {
       if (request instanceof ClientRequest.Command command) {
@@ -42,8 +42,8 @@ public final class ExpiredSessionChecks {
         if (session.expired && header.sequence() > session.numbered) {
           throw simulation.failure(
               "SESSION_IS_LEFT",
-              ("client " + client + " begins number " + header.sequence())
-                  + (" in session " + header.session() + ", and knows that it has expired"));
+              ("client " + client + " started command " + header.sequence())
+                  + (" in session " + header.session() + " after learning that it had expired"));
         }
         session.numbered = Math.max(session.numbered, header.sequence());
         asked.computeIfAbsent(connection, any -> new HashMap<>()).put(command.id(), session);
@@ -51,7 +51,7 @@ public final class ExpiredSessionChecks {
     }
   }
 
-  /** It has heard that. */
+  /** Records replies that the client has received. */
   public void hears(Object connection, List<ClientReply> replies) {
     Map<Long, Known> open = asked.getOrDefault(connection, Map.of());
     for (ClientReply reply : replies) {
@@ -64,7 +64,7 @@ public final class ExpiredSessionChecks {
     }
   }
 
-  /** Nothing more comes over that connection. */
+  /** Forgets the outstanding commands of a closed connection. */
   public void closed(Object connection) {
     asked.remove(connection);
   }

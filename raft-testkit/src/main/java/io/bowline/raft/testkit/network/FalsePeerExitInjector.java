@@ -2,11 +2,11 @@ package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.NodeId;
 
-/** Lets a transport say that a peer is gone, whatever is true. */
+/** Makes a transport report that a peer's process has exited, whether or not it has. */
 public final class FalsePeerExitInjector {
   private FalsePeerExitInjector() {}
 
-  /** The transport on that machine says so, if a process runs there and gets its turns. */
+  /** Injects the report on a machine, unless its process is down or paused. */
   public static void tell(SimulatedNetwork network, int slot, NodeId peer) {
     SimulatedTransport transport = network.endpoint(slot);
     if (transport != null

@@ -4,7 +4,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.testkit.simulation.Event;
 import io.bowline.raft.testkit.simulation.Life;
 
-/** A dialer asks about a group again: what was amiss may be cured. */
+/** Retries a group's refused handshake, because the cause may have been temporary. */
 final class HandshakeRetry extends Event {
   private final SimulatedConnection connection;
   private final GroupId group;
@@ -22,6 +22,6 @@ final class HandshakeRetry extends Event {
 
   @Override
   public String describe() {
-    return "asks again about " + group;
+    return "retries handshake for " + group;
   }
 }

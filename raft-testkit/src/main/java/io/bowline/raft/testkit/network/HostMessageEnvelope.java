@@ -4,7 +4,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.multigroup.HostMessageCodec;
 import io.bowline.raft.testkit.simulation.Event;
 
-/** A host's own word on its way. */
+/** A host message in transit. */
 final class HostMessageEnvelope extends OneWayPipe.Parcel {
   private final SimulatedConnection connection;
 

@@ -12,11 +12,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts a number that cannot be in the place of one of a message's, on its way from a living member.
- * Any record's numbers, and those of the records in it: a new message needs nothing here.
+ * Replaces one numeric field of a running member's message with an invalid value. Fields are found
+ * by reflection, including in nested records, so new message types need no changes here.
  */
 public final class InvalidNumberInjector {
-  /** A number that one machine will send. */
+  /** A pending replacement in one machine's messages. */
   private static final class Said {
     private final int number;
     private final long value;
@@ -35,17 +35,20 @@ public final class InvalidNumberInjector {
     bySlot = new Said[machines];
   }
 
-  /** One of its next messages has that value in the place of that number. */
+  /**
+   * Lets {@code skips} messages from a machine pass, then sets numeric field {@code number} of the
+   * next one to {@code value}.
+   */
   public void says(int slot, int skips, int number, long value) {
     bySlot[slot] = new Said(skips, number, value);
   }
 
-  /** Everybody speaks the truth again. */
+  /** Cancels all pending replacements. */
   void truth() {
     Arrays.fill(bySlot, null);
   }
 
-  /** What arrives in its place; {@code null} for the message itself. */
+  /** Returns the altered message, or null if the original should be delivered. */
   public @Nullable Message instead(Life sender, GroupId group, Message message) {
     Said said = bySlot[sender.slot()];
     if (said == null || sender.isDead() || !group.equals(Names.GROUP)) {
@@ -62,12 +65,15 @@ public final class InvalidNumberInjector {
     bySlot[sender.slot()] = null;
     try {
       return (Message) with(message, said.number % numbers, said.value);
-    } catch (IllegalArgumentException refused) { // the record itself takes no such number
+    } catch (IllegalArgumentException refused) { // The record's constructor rejects the value.
       return null;
     }
   }
 
-  /** How many numbers a record and the records in it have; entries have their own checksums. */
+  /**
+   * Counts the numeric fields of a record and its nested records. Log entries are excluded because
+   * checksums protect them.
+   */
   public static int countIn(Object value) {
     int count = 0;
     for (RecordComponent component : value.getClass().getRecordComponents()) {
@@ -87,7 +93,7 @@ public final class InvalidNumberInjector {
     return type == long.class || type == int.class;
   }
 
-  /** The same record with another value of its number {@code at}. */
+  /** Returns a copy of the record with the numeric field at position {@code at} replaced. */
   public static Object with(Object value, int at, long absurd) {
     RecordComponent[] components = value.getClass().getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
@@ -106,7 +112,7 @@ public final class InvalidNumberInjector {
     } catch (InvocationTargetException e) {
       throw new IllegalArgumentException(e.getCause());
     } catch (ReflectiveOperationException e) {
-      throw new LinkageError("a record that cannot be made: " + value, e);
+      throw new LinkageError("cannot construct a copy of " + value, e);
     }
   }
 
@@ -139,7 +145,7 @@ public final class InvalidNumberInjector {
     try {
       return component.getAccessor().invoke(value);
     } catch (ReflectiveOperationException e) {
-      throw new LinkageError("a component that cannot be read: " + component, e);
+      throw new LinkageError("cannot read record component " + component, e);
     }
   }
 }

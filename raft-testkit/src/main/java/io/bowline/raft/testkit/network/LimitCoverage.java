@@ -7,23 +7,23 @@ import io.bowline.raft.testkit.simulation.Marks;
 import java.util.List;
 import java.util.Map;
 
-/** Which bound a call was refused for. */
+/** Coverage points for the limits that can cause an overload refusal. */
 public enum LimitCoverage implements Mark {
-  /** A call was refused because of the bytes of those taken before it. */
+  /** A node reached its limit on uncommitted bytes. */
   LIMIT_UNCOMMITTED_BYTES(FaultArea.NETWORK, FaultArea.NODE),
-  /** Because of their number. */
+  /** A node reached its limit on pending proposals. */
   LIMIT_PENDING_PROPOSALS(),
-  /** Because of those that wait for the raft stage. */
+  /** A node reached its limit on calls queued for the Raft stage. */
   LIMIT_MAILBOX_ITEMS(FaultArea.NODE),
-  /** Because of the reads that wait. */
+  /** A node reached its limit on waiting reads. */
   LIMIT_WAITING_READS(),
-  /** A client had as many calls without an outcome as it allows itself. */
+  /** A client reached its limit on outstanding calls. */
   LIMIT_CLIENT_CALLS(),
-  /** Or as many bytes of them. */
+  /** A client reached its limit on outstanding bytes. */
   LIMIT_CLIENT_BYTES(),
-  /** A group had as many sessions as it may. */
+  /** A group reached its session limit. */
   LIMIT_SESSIONS(FaultArea.CLIENT),
-  /** A session had as many replies as are kept for it, or all of them as many bytes. */
+  /** Cached replies reached the per-session count limit or the total size limit. */
   LIMIT_SESSION_REPLIES(FaultArea.CLIENT);
 
   private static final Map<String, Mark> LIMITS =
@@ -38,7 +38,7 @@ public enum LimitCoverage implements Mark {
           "maxRepliesPerSession", LIMIT_SESSION_REPLIES,
           "maxReplyBytes", LIMIT_SESSION_REPLIES);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
   private final List<FaultArea> needs;
 
   LimitCoverage(FaultArea... needs) {
@@ -50,11 +50,11 @@ public enum LimitCoverage implements Mark {
     return needs;
   }
 
-  /** A call was refused: by which limit, if it was one. */
+  /** Records the limit that caused a refusal, if any. */
   public static void refused(Marks marks, Refusal refusal) {
     if (refusal instanceof Refusal.Overloaded over) {
       Mark limit = LIMITS.get(over.limit());
-      if (limit != null) { // the pace of apply has no number
+      if (limit != null) { // Some causes, such as slow apply, have no coverage point.
         marks.hit(limit);
       }
     }

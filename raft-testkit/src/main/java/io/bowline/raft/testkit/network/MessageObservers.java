@@ -13,20 +13,26 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those who look on at what the machines of one group say; the neighbours are checked by what their
- * clients see.
+ * Notifies observers of the main group's messages. The second group is checked only through the
+ * results of its calls.
  */
 public final class MessageObservers {
   private final List<SimulatedNetwork.Observer> all = new ArrayList<>();
 
   private @Nullable IntFunction<@Nullable Peer> directories;
 
-  /** Says which directory is on each machine: what is sent to another one of its id is not seen. */
+  /**
+   * Sets the lookup of each machine's current replica. Messages sent to other incarnations are not
+   * observed.
+   */
   public void directoriesAre(IntFunction<@Nullable Peer> known) {
     directories = known;
   }
 
-  /** A leader speaks to two directories of one id while one takes the other's place. */
+  /**
+   * Returns whether the machine no longer holds this replica. During a replacement, a leader sends
+   * to two incarnations of one node ID.
+   */
   boolean isGone(GroupId group, int slot, Peer directory) {
     return directories != null
         && group.equals(Names.GROUP)
@@ -55,7 +61,7 @@ public final class MessageObservers {
     }
   }
 
-  /** They are shown what was meant, and told if something else is heard. */
+  /** Reports the original message, and whether a fault altered it before delivery. */
   void received(GroupId group, Life sender, int to, Message meant, boolean misheard) {
     if (!group.equals(Names.GROUP)) {
       return;

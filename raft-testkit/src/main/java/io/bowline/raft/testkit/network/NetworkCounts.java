@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.testkit.simulation.Marks;
 
-/** Counts the fates of messages, for the summary. */
+/** Counters of network traffic and faults, used for checks and coverage. */
 public final class NetworkCounts {
   long sent;
   long lost;
@@ -19,7 +19,7 @@ public final class NetworkCounts {
   long full;
   long failed;
 
-  /** How many messages have arrived that were on their way for long, copies among them. */
+  /** Returns the number of messages, including duplicates, delivered after a long delay. */
   public long late() {
     return late;
   }

@@ -4,21 +4,21 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare events of connections and of messages on their way. */
+/** Coverage points for connections and messages in transit. */
 public enum NetworkCoverage implements Mark {
   /** A connection broke. */
   CONNECTION_BROKE(FaultArea.NETWORK),
-  /** A transport has hinted that the process of a peer has ended. */
+  /** A transport reported that a peer's process seems to have exited. */
   PEER_SEEMS_GONE(FaultArea.NODE),
-  /** A hello was refused. */
+  /** A handshake was refused. */
   HELLO_REFUSED(FaultArea.NODE),
-  /** Flipped bits were seen. */
+  /** A corrupt message was detected. */
   FRAME_CORRUPT(FaultArea.NETWORK),
   /** A message was lost. */
   MESSAGE_LOST(FaultArea.NETWORK),
-  /** A message came twice. */
+  /** A message was duplicated. */
   MESSAGE_DUPLICATED(FaultArea.NETWORK),
-  /** A message came up to a minute late. */
+  /** A message was replayed up to a minute later. */
   MESSAGE_STALE(FaultArea.NETWORK),
   /** A message was held and released. */
   MESSAGE_HELD(FaultArea.NETWORK),
@@ -26,14 +26,14 @@ public enum NetworkCoverage implements Mark {
   MESSAGE_HALF_OPEN(FaultArea.NETWORK),
   /** A connection's queue was full. */
   LIMIT_QUEUE_BYTES(FaultArea.NETWORK),
-  /** A transport dropped what it was given, and its connection lived. */
+  /** A send failed while its connection stayed open. */
   SEND_FAILED(FaultArea.NETWORK),
-  /** A member said a number that cannot be. */
+  /** A message was delivered with an invalid numeric field. */
   ABSURD_NUMBER(FaultArea.NETWORK),
-  /** Of a client's calls that came in one batch, one was too late for its answer, another not. */
+  /** In one batch of client commands, one timed out and another succeeded. */
   CALLS_OF_APART_DEADLINES(FaultArea.NODE);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
   private final List<FaultArea> needs;
 
   NetworkCoverage(FaultArea... needs) {

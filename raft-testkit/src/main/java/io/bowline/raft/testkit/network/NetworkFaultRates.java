@@ -2,24 +2,27 @@ package io.bowline.raft.testkit.network;
 
 import java.util.Arrays;
 
-/** How likely each message meets a mishap of its own; all 0 until faults say otherwise. */
+/** Per-message fault probabilities, from 0 to 1. All are 0 until a fault sets them. */
 public final class NetworkFaultRates {
-  /** It never arrives; only where connections keep no order, as the next two. */
+  /** Probability that a message is lost. Applies only to unordered networks. */
   public double loss;
 
-  /** It arrives twice, the second time up to 30 s later. */
+  /** Probability that a duplicate arrives up to 30 s later. Applies only to unordered networks. */
   public double duplicates;
 
-  /** It arrives again up to 60 s later, whatever became of its sender. */
+  /**
+   * Probability that a message is replayed up to 60 s later, even if its sender has crashed.
+   * Applies only to unordered networks.
+   */
   public double stale;
 
-  /** Its connection breaks. */
+  /** Probability that a send breaks the connection. */
   public double resets;
 
-  /** Some of its bits flip on the way. */
+  /** Probability that bits of a message are flipped. */
   public double corruption;
 
-  /** From one node to another: dropped by its sender, on a connection that lives. */
+  /** Probability that a send fails on an open connection, by sender and receiver slot. */
   public final double[][] failures;
 
   NetworkFaultRates(int machines) {

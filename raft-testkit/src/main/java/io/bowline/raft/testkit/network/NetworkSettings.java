@@ -3,24 +3,24 @@ package io.bowline.raft.testkit.network;
 import io.bowline.raft.testkit.simulation.Prng;
 
 /**
- * How a run's network behaves when nothing is wrong with it (docs/development.md).
+ * The behaviour of a {@link SimulatedNetwork} in the absence of faults.
  *
- * @param inOrder each connection delivers in order and loses nothing but by breaking, as TCP does;
- *     otherwise each message goes its own way
- * @param minDelayNanos of any message, one way
- * @param meanDelayNanos of what comes on top, exponentially distributed
- * @param queueBytes what waits in one direction of a connection before sends are dropped
+ * @param inOrder whether connections deliver in order and lose data only by breaking, like TCP;
+ *     otherwise messages travel independently
+ * @param minDelayNanos minimum one-way delay
+ * @param meanDelayNanos mean of the exponentially distributed additional delay
+ * @param queueBytes bytes in transit per connection and direction, above which sends fail
  */
 public record NetworkSettings(
     boolean inOrder, long minDelayNanos, long meanDelayNanos, long queueBytes) {
   private static final long MILLI = 1_000_000;
 
-  /** Half a millisecond. */
+  /** Returns an ordered network with a mean one-way delay of 0.5 ms. */
   public static NetworkSettings calm() {
     return new NetworkSettings(true, MILLI / 4, MILLI / 4, 16 << 20);
   }
 
-  /** The default strengths, drawn for one seed. */
+  /** Draws random settings. */
   public static NetworkSettings draw(Prng random) {
     boolean inOrder = random.nextBoolean();
     long min = random.nextLong(5 * MILLI);

@@ -8,11 +8,11 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One direction of a connection. In order, it delivers all or breaks, and what meets a partition
- * waits; otherwise each message goes its own way and may be lost or come again.
+ * One direction of a connection. Ordered messages wait out a partition unless the connection
+ * breaks. Unordered messages travel independently and may be lost or duplicated.
  */
 final class OneWayPipe {
-  /** One message on its way; made by the connection, which knows what to do with it. */
+  /** An encoded message in transit. Subclasses define how it is delivered. */
   abstract static class Parcel {
     private final Event.Kind kind;
     private final Life receiver;
@@ -29,17 +29,17 @@ final class OneWayPipe {
       return bytes;
     }
 
-    /** It has arrived. */
+    /** Delivers the message to its receiver. */
     abstract void arrive();
 
-    /** What kind of message it is. */
+    /** Returns the message type's name. */
     abstract String type();
 
-    /** For the written trace only. */
+    /** Describes the message for the text trace and observers. */
     abstract String describe();
   }
 
-  /** What comes later than that was held up, or is a copy. */
+  /** A delivery that takes longer than this counts as late. */
   private static final long LATE_NANOS = 500_000_000L;
 
   private final SimulatedNetwork network;
@@ -55,7 +55,7 @@ final class OneWayPipe {
     this.to = to;
   }
 
-  /** Whether there is room for so much; one message alone always has some. */
+  /** Returns whether the queue has capacity for a message. An empty queue accepts any size. */
   boolean takes(int bytes) {
     boolean room = waitingBytes == 0 || waitingBytes + bytes <= network.settings().queueBytes();
     network.counts().full += room ? 0 : 1;
@@ -78,7 +78,7 @@ final class OneWayPipe {
     }
   }
 
-  /** Tells the observer; the number by which its fate is told. */
+  /** Reports a send to the run's observer and returns the ID assigned to the message. */
   private long tell(Parcel parcel) {
     Simulation simulation = network.simulation();
     long id = network.nextMessage();
@@ -108,14 +108,14 @@ final class OneWayPipe {
     simulation.at(lastArrival, new Arrival(parcel, null, true));
   }
 
-  /** Lets it arrive once more, perhaps much later. */
+  /** Schedules a duplicate, usually within 200 ms but sometimes up to 30 s later. */
   void sendAgain(Parcel parcel) {
     network.counts().duplicated++;
     Prng random = network.mishaps();
     arriveAgain(parcel, (long) (random.nextDouble() * (random.nextInt(10) == 0 ? 30e9 : 0.2e9)));
   }
 
-  /** Lets it arrive once more when its sender may be another. */
+  /** Schedules a replay up to 60 s later, by which time the sender may have restarted. */
   void sendStale(Parcel parcel) {
     network.counts().stale++;
     arriveAgain(parcel, (long) (network.mishaps().nextDouble() * 60e9));
@@ -127,13 +127,13 @@ final class OneWayPipe {
     simulation.at(arrival, new Arrival(parcel, parcel, false));
   }
 
-  /** The path is open and fast again: what was held or is on its way comes now, in its order. */
+  /** Reschedules all queued messages, in order, after the path has recovered. */
   void resume() {
     lastArrival = network.simulation().now();
     inOrder.forEach(this::expectNext);
   }
 
-  /** The connection broke: what was held is lost. */
+  /** Discards the queued messages because the connection broke. */
   void drop() {
     for (Parcel parcel : inOrder) {
       network.simulation().observer().lost(parcel.id, network.simulation().now(), "broken");
@@ -141,7 +141,7 @@ final class OneWayPipe {
     inOrder.clear();
   }
 
-  /** Something arrives: what it was sent with or, in order, whatever is next. */
+  /** The delivery of a specific unordered message, or of the head of the ordered queue. */
   final class Arrival extends Event {
     private final @Nullable Parcel own;
     private final boolean first;
@@ -170,13 +170,13 @@ final class OneWayPipe {
       Parcel parcel = parcel();
       boolean blocked = network.isBlocked(from, to);
       if (parcel == null) {
-        return; // the connection broke
+        return; // Already delivered, or the connection broke.
       }
       if (network.parks(this)) {
         return;
       }
       if (blocked && own == null) {
-        return; // until the path is open
+        return; // Stays queued until the partition ends.
       }
       if (own == null) {
         inOrder.remove();

@@ -9,7 +9,10 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One node's two connections to one peer: dials again whenever one is down. */
+/**
+ * Maintains a node's two outgoing connections to a peer, one for control messages and one for
+ * entries, and redials when either breaks.
+ */
 final class PeerDialer {
   private static final long REDIAL_NANOS = SimulatedTransport.REDIAL_NANOS;
 
@@ -22,10 +25,13 @@ final class PeerDialer {
   private int attempts;
   private boolean hasHungUp;
 
-  /** The number of its newest attempt at a control connection. */
+  /** The sequence number of the latest attempt to open the control connection. */
   private long dialled;
 
-  /** That one was reset or refused by the other side, and nobody was told yet. */
+  /**
+   * Whether the peer reset or refused the control connection and the host has not been notified
+   * yet.
+   */
   private boolean seemsGone;
 
   PeerDialer(SimulatedTransport own, SimulatedNetwork network, NodeId peer) {
@@ -41,7 +47,9 @@ final class PeerDialer {
     return forEntries ? entries : control;
   }
 
-  /** Where it is tried now: an attempt that failed tries the next place. */
+  /**
+   * Returns the slot to dial, or null if unknown. Each failed attempt moves on to the next address.
+   */
   private @Nullable Integer slotToDial() {
     List<String> places = peers.of(peer);
     return places.isEmpty() ? null : network.slotOf(places.get(attempts % places.size()));
@@ -53,7 +61,7 @@ final class PeerDialer {
     network
         .simulation()
         .at(
-            // a path that was slow may be fast by then
+            // Cap the delay, because a slow path may recover in the meantime.
             network.simulation().now() + backoff + Math.min(delay, REDIAL_NANOS),
             new Event(Event.Kind.CONNECTION, own.life()) {
               @Override
@@ -98,7 +106,10 @@ final class PeerDialer {
     }
   }
 
-  /** The node that listens there, if it is the one that is meant. */
+  /**
+   * Returns the transport at the current address if it is reachable and is the expected peer,
+   * otherwise null.
+   */
   private @Nullable SimulatedTransport reachable() {
     Integer there = slotToDial();
     if (there == null) {
@@ -117,7 +128,10 @@ final class PeerDialer {
     return reached ? other : null;
   }
 
-  /** Whether a machine answers there that nobody listens; a path that is cut answers nothing. */
+  /**
+   * Returns whether the target machine actively refuses connections. A partitioned machine does not
+   * respond at all.
+   */
   private boolean isRefused() {
     Integer there = slotToDial();
     return there != null
@@ -126,7 +140,7 @@ final class PeerDialer {
         && (network.endpoint(there) == null || network.refuses(there));
   }
 
-  /** A peer that still talks over a connection of its own is not gone. */
+  /** Reports a suspected peer exit, unless a connection dialled by that peer is still open. */
   private void hint() {
     if (seemsGone && !hasHungUp && !own.isDialledBy(peer)) {
       seemsGone = false;
@@ -135,7 +149,7 @@ final class PeerDialer {
     }
   }
 
-  /** Jittered, as every back-off. */
+  /** Dials again after a jittered backoff. */
   private void redial(boolean forEntries) {
     dialAfter(REDIAL_NANOS / 8 + network.random().nextLong(REDIAL_NANOS), forEntries);
   }
@@ -168,7 +182,7 @@ final class PeerDialer {
     }
   }
 
-  /** No group wants that peer any more. */
+  /** Closes both connections because no group needs the peer any more. */
   void hangUp() {
     hasHungUp = true;
     Stream.of(control, entries)

@@ -1,14 +1,16 @@
 package io.bowline.raft.testkit.network;
 
 /**
- * Turns any record into bytes and back, and the records of a sealed interface likewise, by their
- * components: a new message type needs nothing here. Only for the simulated wire: it does not keep
- * versions apart, and both ends run in one process.
+ * Serializes records by reflection, so new message types need no changes here. It has no versioning
+ * and is suitable only for the simulated network, where both ends share a JVM.
  *
  * @param <T> a record or a sealed interface of records
  */
 final class RecordCodec<T> {
-  /** Forms have no state, and method handles that each run made anew would never get compiled. */
+  /**
+   * Shared across runs: the codecs are stateless, and method handles created per run would never be
+   * JIT-compiled.
+   */
   private static final ClassValue<Form> FORMS =
       new ClassValue<>() {
         @Override
@@ -27,15 +29,15 @@ final class RecordCodec<T> {
   }
 
   /**
-   * The codec of a type; used by one thread at a time.
+   * Creates a codec, which is not thread-safe.
    *
-   * @throws IllegalArgumentException naming the component whose type has no form
+   * @throws IllegalArgumentException if a component has an unsupported type
    */
   public static <T> RecordCodec<T> of(Class<T> type) {
     return new RecordCodec<>(type);
   }
 
-  /** The bytes of a value, in an array of their own. */
+  /** Encodes a value into a new array. */
   public byte[] encode(T value) {
     writer.reset();
     form.write(writer, value);
@@ -43,20 +45,20 @@ final class RecordCodec<T> {
   }
 
   /**
-   * The value of these bytes; the array may be kept and must not be changed afterwards.
+   * Decodes a value. The result may share the array, so the caller must not modify it afterwards.
    *
-   * @throws IllegalArgumentException if they are not what {@link #encode} gives
+   * @throws IllegalArgumentException if the bytes are not a valid encoding
    */
   public T decode(byte[] bytes) {
     ByteReader reader = new ByteReader(bytes);
     T value = type.cast(form.read(reader));
     if (!reader.atEnd()) {
-      throw new IllegalArgumentException("bytes are left behind " + value);
+      throw new IllegalArgumentException("bytes are left over after decoding " + value);
     }
     return value;
   }
 
-  /** How values of one type stand in bytes. */
+  /** Encodes and decodes values of one type. */
   interface Form {
     void write(ByteWriter out, Object value);
 

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the {@link Form} of a type by reflection, once for each type. */
+/** Builds and caches the {@link Form} for each type by reflection. */
 final class ReflectiveCodecs {
   private static final MethodHandles.Lookup LOOKUP = MethodHandles.lookup();
 
@@ -40,7 +40,7 @@ final class ReflectiveCodecs {
     if (found != null) {
       return found;
     }
-    Late late = new Late(); // for types that hold themselves
+    Late late = new Late(); // Placeholder for recursive types.
     known.put(type, late);
     Form made = make(type);
     late.form = made;
@@ -62,7 +62,8 @@ final class ReflectiveCodecs {
       return new ListForm(of(generic.getActualTypeArguments()[0]));
     }
     throw new IllegalArgumentException(
-        type.getTypeName() + " has no form on the simulated wire: add one to ReflectiveCodecs");
+        type.getTypeName()
+            + " has no codec for the simulated network: add one to ReflectiveCodecs");
   }
 
   private Form recordForm(Class<?> raw) {
@@ -84,7 +85,8 @@ final class ReflectiveCodecs {
               .asType(MethodType.methodType(Object.class, Object[].class));
       return new RecordForm(accessors, forms, constructor);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalArgumentException(raw.getName() + " cannot be read by its components", e);
+      throw new IllegalArgumentException(
+          "cannot access the record components of " + raw.getName(), e);
     }
   }
 
@@ -96,13 +98,16 @@ final class ReflectiveCodecs {
     return component.getType().isPrimitive() ? form : new NullableForm(form);
   }
 
-  /** Takes no room and arrives as {@code null}: whether somebody traces must not change a run. */
+  /**
+   * Writes nothing and reads null. Used for trace contexts, because enabling tracing must not
+   * change a run.
+   */
   private static final class Dropped implements Form {
     @Override
     public void write(ByteWriter out, @Nullable Object value) {}
 
     @Override
-    @SuppressWarnings("NullAway") // as in NullableForm
+    @SuppressWarnings("NullAway") // The result is a nullable constructor argument.
     public Object read(ByteReader in) {
       return null;
     }
@@ -113,7 +118,7 @@ final class ReflectiveCodecs {
 
     private Form form() {
       if (form == null) {
-        throw new IllegalStateException("used while it is made");
+        throw new IllegalStateException("codec used before its construction finished");
       }
       return form;
     }
@@ -193,20 +198,21 @@ final class ReflectiveCodecs {
           return;
         }
       }
-      throw new IllegalArgumentException(value + " is none of " + cases);
+      throw new IllegalArgumentException(value + " is not an instance of any of " + cases);
     }
 
     @Override
     public Object read(ByteReader in) {
       int i = in.readByte();
       if (i < 0 || i >= forms.size()) {
-        throw new IllegalArgumentException("case " + i + " of " + cases.size());
+        throw new IllegalArgumentException(
+            "invalid subtype tag " + i + " for " + cases.size() + " subtypes");
       }
       return forms.get(i).read(in);
     }
   }
 
-  /** A component that may be {@code null}; what must not be is the record's own business. */
+  /** Encodes a possibly null component. The record's constructor decides whether null is valid. */
   private static final class NullableForm implements Form {
     private final Form form;
 
@@ -223,8 +229,7 @@ final class ReflectiveCodecs {
     }
 
     @Override
-    @SuppressWarnings(
-        "NullAway") // goes into an Object[] of constructor arguments, where null may be
+    @SuppressWarnings("NullAway") // The result is a nullable constructor argument.
     public Object read(ByteReader in) {
       return in.readByte() == 0 ? null : form.read(in);
     }
@@ -342,7 +347,10 @@ final class ReflectiveCodecs {
     }
   }
 
-  /** The frames as they are: what a peer gets is checked as it is from a real wire. */
+  /**
+   * Copies entry frames unchanged and verifies their checksums on decoding, as a real transport
+   * does.
+   */
   private static final class BatchForm implements Form {
     @Override
     public void write(ByteWriter out, Object value) {

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Commands that one client has repeated in one batch, asked at various times: their node holds them
- * together, and each ends by a deadline of its own.
+ * Tracks client batches whose commands have different deadlines, as happens after retries. Records
+ * a coverage point when one command of such a batch times out and another succeeds.
  */
 public final class RetriedCommandTracker {
-  /** One batch, and how it ended. */
+  /** Records whether any command of a batch had an unknown outcome. */
   private static final class Batch {
     private boolean lost;
   }

@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A client's transport over the {@link SimulatedNetwork}: streams in order, until they break. */
+/**
+ * A client transport over the {@link SimulatedNetwork}. Its connections deliver in order until they
+ * break.
+ */
 final class SimulatedClientTransport implements ClientTransport {
   private final SimulatedNetwork network;
   private final Life life;
@@ -97,7 +100,7 @@ final class SimulatedClientTransport implements ClientTransport {
     private void dial() {
       Integer slot = network.slotOf(address);
       if (slot == null) {
-        later(network.seconds(0.01), () -> end("there is no " + address));
+        later(network.seconds(0.01), () -> end("unknown address " + address));
         return;
       }
       later(2 * network.delay(client.slot(), slot), () -> reach(slot));
@@ -110,7 +113,7 @@ final class SimulatedClientTransport implements ClientTransport {
       if (closed) {
         return;
       }
-      if (cut) { // nobody answers: the client's own time-out ends the attempt
+      if (cut) { // A partition gives no response, so the attempt times out.
         later(network.seconds(3), () -> end(address + " does not answer"));
       } else if (reached == null || network.refuses(slot)) {
         end(address + " refused the connection");

@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One connection, from the moment its dialer is through until it breaks: requests go out on it,
- * their replies come back. Each group's handshake is said on it, both ways, before the group's
- * first message (identity 5, 12).
+ * An established connection between two nodes. Requests flow from the dialer to the acceptor, and
+ * replies flow back. Each group completes a handshake on it before sending any message (identity 5,
+ * 12).
  */
 final class SimulatedConnection {
   private final SimulatedNetwork network;
@@ -30,7 +30,7 @@ final class SimulatedConnection {
   private final Map<GroupId, SimulatedLink> dialerLinks = new LinkedHashMap<>();
   private final Map<GroupId, SimulatedLink> acceptorLinks = new LinkedHashMap<>();
 
-  /** What was said of groups that the acceptor does not serve yet. */
+  /** Handshake requests for groups that the acceptor has not opened yet. */
   private final Map<GroupId, GroupWord> unheard = new LinkedHashMap<>();
 
   private boolean broken;
@@ -65,12 +65,12 @@ final class SimulatedConnection {
     return broken;
   }
 
-  /** Whether its dialer has heard the other side end it: no close of its own, and no time-out. */
+  /** Returns whether the dialer saw a reset by the peer, as opposed to a local close or timeout. */
   boolean wasReset() {
     return broken && !dialerGaveUp && !network.isBlocked(acceptor.slot(), dialer.slot());
   }
 
-  /** That end closes it, at this instant and in a turn of its own. */
+  /** Closes the connection from the given end, in a separate event at the current time. */
   void closeBy(SimulatedTransport end) {
     dialerGaveUp |= end == dialer;
     breakAfter(0);
@@ -90,7 +90,7 @@ final class SimulatedConnection {
     return links.computeIfAbsent(group, g -> new SimulatedLink(this, g, dialled));
   }
 
-  /** The dialer serves that group and wants to talk to this peer about it. */
+  /** Starts the dialer's handshake for a group. */
   void open(GroupId group) {
     if (broken || dialer.isGone() || !dialer.serves(group)) {
       return;
@@ -100,7 +100,7 @@ final class SimulatedConnection {
     dialer.opened(link);
   }
 
-  /** The acceptor serves that group from now on: what was said of it before is heard. */
+  /** Delivers any pending handshake request for a group that the acceptor has just opened. */
   void served(GroupId group) {
     GroupWord early = unheard.remove(group);
     if (early != null && !broken) {
@@ -119,7 +119,7 @@ final class SimulatedConnection {
     out.sendInOrder(new HostMessageEnvelope(this, word));
   }
 
-  /** A word of the handshake on its way. */
+  /** A handshake message in transit. */
   private final class WordParcel extends OneWayPipe.Parcel {
     private final boolean toDialer;
 
@@ -159,7 +159,7 @@ final class SimulatedConnection {
     receiver.said(link, word);
   }
 
-  /** Tells the other end why; the dialer asks again later. */
+  /** Refuses a handshake and sends the reason to the other end. The dialer retries later. */
   void refuse(SimulatedLink from, String reason) {
     network.counts().refusals++;
     tellWhy(from, reason);
@@ -181,7 +181,7 @@ final class SimulatedConnection {
     dialer.openLater(this, group);
   }
 
-  /** A refusal on its way. */
+  /** A handshake refusal in transit. */
   private final class RefusalParcel extends OneWayPipe.Parcel {
     private final boolean toDialer;
     private final GroupId group;
@@ -196,7 +196,7 @@ final class SimulatedConnection {
     void arrive() {
       SimulatedTransport receiver = toDialer ? dialer : acceptor;
       if (broken || !receiver.serves(group)) {
-        unheard.remove(group); // its sender may be gone for good
+        unheard.remove(group); // The sender of the pending handshake may never return.
         return;
       }
       SimulatedLink link = link(toDialer, group);
@@ -218,16 +218,19 @@ final class SimulatedConnection {
     }
   }
 
-  /** That end serves the group no longer: the other one is told, and asks again later. */
+  /** Closes one end's link for a group and notifies the other end. The dialer retries later. */
   void forget(SimulatedTransport who, GroupId group) {
     SimulatedLink link = (who == dialer ? dialerLinks : acceptorLinks).remove(group);
     if (link != null) {
       link.closed();
-      tellWhy(link, who.local().node() + " serves " + group + " no longer");
+      tellWhy(link, who.local().node() + " no longer serves " + group);
     }
   }
 
-  /** Sends a request outwards, or a reply back, on a link that was admitted. */
+  /**
+   * Sends a request or reply on an admitted link, applying per-message faults. Returns whether it
+   * was accepted.
+   */
   boolean send(SimulatedLink from, Message message) {
     Incarnation own = from.own();
     if (broken || own == null) {
@@ -268,7 +271,7 @@ final class SimulatedConnection {
     return true;
   }
 
-  /** A message on its way, with the directory that sent it. */
+  /** A Raft message in transit, with the replica that sent it. */
   private static final class MessageParcel extends OneWayPipe.Parcel {
     private final SimulatedConnection connection;
     private final boolean outwards;
@@ -325,16 +328,19 @@ final class SimulatedConnection {
   }
 
   /**
-   * The reader must see it, drop it and break the connection.
+   * Drops a corrupt message and breaks the connection.
    *
-   * @param hasEntries the flipped bits are of entries: a message without is for the transport
+   * @param hasEntries whether the corruption is in log entries, in which case decoding must fail;
+   *     the transport is assumed to detect other corruption
    */
   void arrivedCorrupt(boolean hasEntries, byte[] bytes) {
     network.counts().corrupted++;
     if (hasEntries) {
       try {
         Object read = network.envelopes.decode(bytes);
-        throw network.simulation().failure("CORRUPT_FRAME", "flipped bits passed for " + read);
+        throw network
+            .simulation()
+            .failure("CORRUPT_FRAME", "corrupt entries were decoded without an error: " + read);
       } catch (IllegalArgumentException seen) {
         network.simulation().trace().line(network.simulation().now(), -1, "corrupt frame dropped");
       }
@@ -346,7 +352,7 @@ final class SimulatedConnection {
     return outwards ? acceptor : dialer;
   }
 
-  /** A path was blocked or is open again. */
+  /** Called when a network path is blocked or reopened. */
   void pathChanged(int from, int to) {
     OneWayPipe pipe = out;
     if (from == acceptor.slot() && to == dialer.slot()) {

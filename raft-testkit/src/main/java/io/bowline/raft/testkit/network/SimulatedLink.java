@@ -8,7 +8,7 @@ import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
 import org.jspecify.annotations.Nullable;
 
-/** One end of a connection, as far as one group is concerned. */
+/** One group's view of one end of a connection. */
 final class SimulatedLink implements GroupLink {
   private final SimulatedConnection connection;
   private final GroupId group;
@@ -86,17 +86,20 @@ final class SimulatedLink implements GroupLink {
     connection.refuse(this, reason);
   }
 
-  /** The peer that it admits now. */
+  /** Returns the currently admitted peer, or null if there is none. */
   @Nullable Peer admitted() {
     return admitted;
   }
 
-  /** Whether messages have passed here, so that a late one still may. */
+  /**
+   * Returns whether a peer was ever admitted, in which case delayed messages can still be
+   * delivered.
+   */
   boolean hasAdmitted() {
     return hasAdmitted;
   }
 
-  /** Which directory speaks at this end. */
+  /** Returns the local incarnation announced in the handshake, or null before then. */
   @Nullable Incarnation own() {
     return own;
   }
@@ -105,7 +108,7 @@ final class SimulatedLink implements GroupLink {
     opened = true;
   }
 
-  /** No message passes any more. */
+  /** Revokes the peer's admission, so that no more messages are sent on this link. */
   void part() {
     Peer peer = admitted;
     admitted = null;
@@ -114,7 +117,7 @@ final class SimulatedLink implements GroupLink {
     }
   }
 
-  /** The host hears of it no more. */
+  /** Closes the link and notifies the host once. */
   void closed() {
     part();
     if (opened) {

@@ -20,34 +20,63 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between the machines. Each message is encoded and decoded; connections are made, say
- * hello, break and are made again, as the transport's contract has it. Machines have slots: nodes
- * first, clients behind them.
+ * The network between simulated machines, which are identified by slot: nodes first, then clients.
+ * Every message is encoded and decoded ({@link RecordCodec}), and entry checksums are verified on
+ * arrival. Used only on the simulation thread.
+ *
+ * <h2>Delivery</h2>
+ *
+ * <p>Each message takes a minimum delay plus an exponentially distributed one. {@link
+ * NetworkSettings} selects one of two modes:
+ *
+ * <ul>
+ *   <li>Ordered, like TCP. A message that meets a partition waits until the partition ends or the
+ *       connection breaks.
+ *   <li>Unordered. Raft messages travel independently and may be reordered, lost, duplicated up to
+ *       30 s later or replayed up to 60 s later. A partition drops them. Handshakes, host messages
+ *       and client traffic stay ordered.
+ * </ul>
+ *
+ * <h2>Fault model</h2>
+ *
+ * <ul>
+ *   <li>Each direction of a path can be partitioned, slowed, held for later delivery, or made
+ *       half-open, which drops messages silently until a reset.
+ *   <li>A machine can refuse new connections.
+ *   <li>A send fails, visibly to the sender, when the queue is full or at random ({@link
+ *       NetworkFaultRates}).
+ *   <li>One to eight bits of a Raft message can flip. The receiver drops the message and breaks the
+ *       connection. Corrupt entries must be caught by their own checksums.
+ *   <li>A numeric field can be replaced by an invalid value ({@link InvalidNumberInjector}).
+ *   <li>A connection breaks at random, within 8 s of a lasting partition, or after either end
+ *       crashes: usually within 20 ms, but sometimes up to 5 s later. The dialer reconnects after a
+ *       jittered backoff, and both ends repeat the handshake.
+ * </ul>
  */
 public final class SimulatedNetwork {
-  /** All that passes between nodes, as bytes. */
+  /** A Raft message and its group, as encoded between nodes. */
   record Envelope(GroupId group, Message message) {}
 
-  /** A batch of a client's questions. */
+  /** A batch of client requests. */
   record Asked(List<ClientRequest> batch) {}
 
-  /** A batch of answers to them. */
+  /** A batch of replies to a client. */
   record Answered(List<ClientReply> batch) {}
 
-  /** Sees each message that a living node hands to its transport. */
+  /** Observes the main group's messages as running nodes send and receive them. */
   public interface Observer {
     void sent(int from, int to, Message message);
 
-    /** The transport has not taken what was just sent, and its sender knows. */
+    /** Called when the transport rejects the message just reported as sent. */
     default void refused(int from, int to, Message message) {}
 
-    /** It is handed to the receiver's node. */
+    /** Called when a message is delivered to the receiving node. */
     default void received(int from, int to, boolean fromTheDead, Message message) {}
 
-    /** What it has just received says something else than was meant. */
+    /** Called when a fault altered the message just reported as received. */
     default void misheard(int from, int to) {}
 
-    /** A client is told that a bound is reached. */
+    /** Called when an overload refusal is sent to a client. */
     default void overloaded(int client, Refusal.Overloaded over) {}
   }
 
@@ -78,7 +107,7 @@ public final class SimulatedNetwork {
   final RecordCodec<Asked> requests = RecordCodec.of(Asked.class);
   final RecordCodec<Answered> replies = RecordCodec.of(Answered.class);
 
-  /** Between so many machines. */
+  /** Creates a network for the given number of machines. */
   public SimulatedNetwork(Simulation simulation, NetworkSettings settings, int machines) {
     this.simulation = simulation;
     this.settings = settings;
@@ -95,7 +124,7 @@ public final class SimulatedNetwork {
     this.endpoints = new SimulatedTransport[machines];
   }
 
-  /** Says that this address is that machine's. */
+  /** Assigns an address to a machine. */
   public void listen(String address, int slot) {
     slots.put(address, slot);
   }
@@ -108,12 +137,12 @@ public final class SimulatedNetwork {
     observers.remove(observer);
   }
 
-  /** A transport for one life of a node. */
+  /** Creates the transport for one node process. */
   public Transport transport(Life life, String address) {
     return new SimulatedTransport(this, life, address);
   }
 
-  /** A transport for one life of a client. */
+  /** Creates the transport for one client process. */
   public ClientTransport clientTransport(Life life) {
     return new SimulatedClientTransport(this, life);
   }
@@ -130,7 +159,10 @@ public final class SimulatedNetwork {
     return rates;
   }
 
-  /** Decides what meets a mishap; apart from {@link #random}, so that delays stay as they were. */
+  /**
+   * Returns the random stream for per-message faults. It is separate so that fault decisions do not
+   * shift the delays.
+   */
   Prng mishaps() {
     return mishaps;
   }
@@ -139,7 +171,7 @@ public final class SimulatedNetwork {
     return counts;
   }
 
-  /** Numbers the messages, for who looks on. */
+  /** Returns the next message ID for the run's observer. */
   long nextMessage() {
     return ++messages;
   }
@@ -152,7 +184,7 @@ public final class SimulatedNetwork {
     return random;
   }
 
-  /** The first address at which that machine tries each peer of the group. */
+  /** Returns the first address that a machine dials for each peer of the main group. */
   public Map<NodeId, String> dialledBy(int slot) {
     SimulatedTransport endpoint = endpoint(slot);
     return endpoint == null ? Map.of() : endpoint.book().first(Names.GROUP);
@@ -160,7 +192,10 @@ public final class SimulatedNetwork {
 
   // Faults.
 
-  /** One more fault blocks what the one sends to the other, or one less. */
+  /**
+   * Adds or removes a one-way partition. Partitions are counted, so overlapping faults can share a
+   * path.
+   */
   public void block(int from, int to, boolean more) {
     if (healed && more) {
       return;
@@ -182,7 +217,7 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** Blocks it, whatever is undone later. */
+  /** Blocks a path for the rest of the run. Call this after {@link #heal}. */
   public void cutForGood(int from, int to) {
     healed = false;
     block(from, to, true);
@@ -190,12 +225,15 @@ public final class SimulatedNetwork {
     blocked[from][to] = Integer.MAX_VALUE / 2;
   }
 
-  /** Multiplies the delay from one to the other; 0 or 1 is none. */
+  /** Multiplies the one-way delay of a path. A factor of 0 or 1 restores the normal delay. */
   public void slow(int from, int to, int factor) {
     slowness[from][to] = factor;
   }
 
-  /** What the one sends to the other vanishes and no keep-alive tells; a reset ends it. */
+  /**
+   * Adds or removes a half-open fault, which drops messages without any keep-alive failure.
+   * Removing it resets the connections.
+   */
   public void halfOpen(int from, int to, boolean more) {
     if (healed && more) {
       return;
@@ -210,7 +248,7 @@ public final class SimulatedNetwork {
     return silent[from][to] > 0;
   }
 
-  /** Their connections break, whoever has dialled; both dial again. */
+  /** Breaks all connections between two nodes. Both then reconnect. */
   public void breakBetween(int from, int to) {
     for (SimulatedConnection connection : List.copyOf(connections)) {
       if (connection.isBetween(from, to)) {
@@ -219,7 +257,7 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** Nobody reaches that machine with a new connection. */
+  /** Adds or removes a fault that makes a machine refuse new connections. */
   public void refuse(int slot, boolean more) {
     refusing[slot] = Math.max(0, refusing[slot] + (more ? 1 : -1));
   }
@@ -228,7 +266,10 @@ public final class SimulatedNetwork {
     return refusing[slot] > 0;
   }
 
-  /** What that machine sends is held; all of it arrives when it is over. */
+  /**
+   * Adds or removes a fault that holds all messages from a machine. They are delivered when it
+   * ends.
+   */
   public void hold(int slot, boolean more) {
     if (healed && more) {
       return;
@@ -237,7 +278,7 @@ public final class SimulatedNetwork {
     releaseParked();
   }
 
-  /** What the one sends to the other is held; all of it arrives when it is over. */
+  /** Holds or releases the messages on one path. */
   public void delay(int from, int to, boolean held) {
     delaying[from][to] = held && !healed;
     releaseParked();
@@ -256,7 +297,7 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** Takes what must not arrive yet; false if it may. */
+  /** Defers a delivery if its path is held, and returns whether it did. */
   boolean parks(OneWayPipe.Arrival arrival) {
     if (!isHeld(arrival)) {
       return false;
@@ -266,12 +307,12 @@ public final class SimulatedNetwork {
     return true;
   }
 
-  /** What machines say that cannot be. */
+  /** Returns the injector of invalid numeric fields. */
   public InvalidNumberInjector absurd() {
     return absurd;
   }
 
-  /** All paths are open and as fast as they were. */
+  /** Clears all network faults. */
   public void heal() {
     healed = true;
     absurd.truth();
@@ -291,12 +332,12 @@ public final class SimulatedNetwork {
           silent[from][to] = 1;
           halfOpen(from, to, false);
         }
-        pathChanged(from, to); // what was sent while it was slow is not late any more
+        pathChanged(from, to); // Reschedule messages sent while the path was slow.
       }
     }
   }
 
-  /** After a while without faults: paths may be cut again, and are what they were before. */
+  /** Allows faults again after a fault-free phase and restores the given settings. */
   public void failsAgain(NetworkSettings before) {
     healed = false;
     settings = before;
@@ -306,14 +347,16 @@ public final class SimulatedNetwork {
     return blocked[from][to] > 0;
   }
 
-  /** Whether no fault touches what the one sends to the other now. */
+  /**
+   * Returns whether a path is neither blocked, half-open, held, slowed nor refusing connections.
+   */
   public boolean isWhole(int from, int to) {
     boolean isHeld = holding[from] > 0 || delaying[from][to];
     boolean isOpen = !isBlocked(from, to) && !isSilent(from, to) && !refuses(to);
     return isOpen && !isHeld && slowness[from][to] <= 1;
   }
 
-  /** Whether this message is dropped by who should send it. */
+  /** Decides at random whether a send fails. */
   boolean failsToSend(SimulatedTransport sender, SimulatedTransport receiver) {
     double probability = rates.failures[sender.slot()][receiver.slot()];
     boolean failed = probability > 0 && mishaps.chance(probability);
@@ -321,13 +364,13 @@ public final class SimulatedNetwork {
     return failed;
   }
 
-  /** Of one message on that path, now. */
+  /** Draws the delay of one message on a path, in nanoseconds. */
   long delay(int from, int to) {
     long delay = settings.minDelayNanos() + random.exponential(settings.meanDelayNanos());
     return delay * Math.max(1, slowness[from][to]);
   }
 
-  // What transports ask.
+  // Methods used by the transports.
 
   void opened(SimulatedTransport endpoint) {
     endpoints[endpoint.life().slot()] = endpoint;
@@ -342,7 +385,7 @@ public final class SimulatedNetwork {
     return slots.get(address);
   }
 
-  /** Who looks on. */
+  /** Returns the message observers. */
   public MessageObservers observers() {
     return observers;
   }
@@ -365,7 +408,9 @@ public final class SimulatedNetwork {
     streams.remove(stream);
   }
 
-  /** The process died: its machine answers what comes with a reset, in most cases soon. */
+  /**
+   * Resets the connections of a dead process, usually within 20 ms but sometimes up to 5 s later.
+   */
   public void crashed(Life life) {
     for (SimulatedConnection connection : List.copyOf(connections)) {
       if (connection.isOf(life)) {
@@ -379,7 +424,9 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** Machines that run again answer for processes that are gone: connections to those break now. */
+  /**
+   * Immediately resets the remaining connections to dead processes, as a restarted machine would.
+   */
   public void resetToTheDead() {
     for (SimulatedConnection connection : List.copyOf(connections)) {
       if (connection.dialer().life().isDead() || connection.acceptor().life().isDead()) {
@@ -393,7 +440,7 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** Up to so many seconds. */
+  /** Draws a duration of up to {@code most} seconds and returns it in nanoseconds. */
   long seconds(double most) {
     return (long) (random.nextDouble() * most * 1e9);
   }

@@ -22,11 +22,11 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The transport of one node in one of its lives, over the {@link SimulatedNetwork}. */
+/** The transport of one node process over the {@link SimulatedNetwork}. */
 final class SimulatedTransport implements Transport {
   static final long REDIAL_NANOS = 200_000_000;
 
-  /** Where a message to a directory leaves. */
+  /** The key that selects the link for an outgoing message. */
   private record Route(GroupId group, Peer peer, boolean dialled, boolean forEntries) {}
 
   private final SimulatedNetwork network;
@@ -56,7 +56,7 @@ final class SimulatedTransport implements Transport {
     return life.slot();
   }
 
-  /** Whether nobody listens here any more. */
+  /** Returns whether the transport is closed or its process has died. */
   boolean isGone() {
     return closed || life.isDead();
   }
@@ -76,14 +76,14 @@ final class SimulatedTransport implements Transport {
 
   LocalNode local() {
     if (local == null) {
-      throw new IllegalStateException("start comes first");
+      throw new IllegalStateException("the transport has not been started");
     }
     return local;
   }
 
   TransportHandler handler() {
     if (handler == null) {
-      throw new IllegalStateException("start comes first");
+      throw new IllegalStateException("the transport has not been started");
     }
     return handler;
   }
@@ -163,14 +163,17 @@ final class SimulatedTransport implements Transport {
     return taken;
   }
 
-  /** Its machine, if it is still there. Who is answered may be in no list of addresses. */
+  /**
+   * Returns a replica's slot, or null if the replica no longer exists. The recipient of a reply may
+   * be missing from the address book.
+   */
   private @Nullable Integer slotOf(GroupId group, Peer directory) {
     List<String> places = peers.of(directory.id());
     Integer slot = network.slotOf(places.isEmpty() ? Names.address(directory.id()) : places.get(0));
     return slot == null || network.observers().isGone(group, slot, directory) ? null : slot;
   }
 
-  /** By the name, so that a new message type needs nothing here. */
+  /** Classifies by class name, so that new message types need no changes here. */
   private static boolean isReply(Message message) {
     return message.getClass().getSimpleName().endsWith("Reply");
   }
@@ -216,12 +219,15 @@ final class SimulatedTransport implements Transport {
   @Override
   public void close() {
     closed = true;
-    network.crashed(life); // its connections end in the same way
+    network.crashed(life); // Closing resets connections just as a crash does.
   }
 
-  // What connections tell.
+  // Callbacks from connections.
 
-  /** An older stream of the same directory is closed, so that its owner dials again. */
+  /**
+   * Routes a peer's messages over this link. An older connection for the same route is closed, so
+   * that its dialer reconnects.
+   */
   void admitted(SimulatedLink link, Peer peer) {
     Route route = new Route(link.group(), peer, link.isDialled(), link.isForEntries());
     SimulatedLink older = routes.put(route, link);
@@ -269,14 +275,15 @@ final class SimulatedTransport implements Transport {
     if (problem == null) {
       tell(() -> handler().received(group, from, message));
     } else if (absurd == null) {
-      throw simulation.failure("HONEST_UNDERSTOOD", from.id() + " says what cannot be: " + problem);
+      throw simulation.failure(
+          "HONEST_UNDERSTOOD", from.id() + " sent an invalid message: " + problem);
     } else {
       simulation.trace().line(simulation.now(), slot(), problem);
       connection.breakNow();
     }
   }
 
-  /** What was amiss may be cured by then. */
+  /** Schedules a retry of a refused handshake, because the cause may be temporary. */
   void openLater(SimulatedConnection connection, GroupId group) {
     long later = REDIAL_NANOS + network.random().nextLong(4 * REDIAL_NANOS);
     Simulation simulation = network.simulation();
@@ -287,17 +294,17 @@ final class SimulatedTransport implements Transport {
     accepted.add(connection);
   }
 
-  /** Numbers its attempts to connect, from 1. */
+  /** Returns the next connection attempt number, starting at 1. */
   long nextDial() {
     return ++dials;
   }
 
-  /** Whether a connection that this peer has dialled is open. */
+  /** Returns whether a connection dialled by the peer is open. */
   boolean isDialledBy(NodeId peer) {
     return accepted.stream().anyMatch(open -> open.dialer().local().node().equals(peer));
   }
 
-  /** Tells each group that wants this peer that its process seems to have ended. */
+  /** Notifies each group that uses the peer that its process seems to have exited. */
   void gone(NodeId peer, long connection) {
     for (GroupId group : groups()) {
       if (peers.wants(group, peer)) {

@@ -1,10 +1,8 @@
 /**
- * What lies between simulated machines: connections, the transports of nodes and clients over them,
- * and how messages are lost, late or wrong. Uses {@code simulation} only. Begin with {@code
- * SimulatedNetwork}.
+ * The simulated network: connections, node and client transports, and message loss, delay and
+ * corruption. {@code SimulatedNetwork} describes the fault model.
  *
- * <p>Nothing here is for embedders: what is public is so for the other packages of the testkit
- * only, and may change with each release.
+ * <p>Internal to the testkit; may change in any release.
  */
 @NullMarked
 package io.bowline.raft.testkit.network;

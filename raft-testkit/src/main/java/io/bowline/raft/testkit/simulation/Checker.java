@@ -1,7 +1,10 @@
 package io.bowline.raft.testkit.simulation;
 
-/** Looks on and never touches; its work is proportional to what changed. */
+/**
+ * A check that runs after every event. It must not modify the simulation, and its cost should be
+ * proportional to what changed.
+ */
 interface Checker {
-  /** After each event; what happened, happened at that slot. */
+  /** Called after each event, with the slot of the machine on which it occurred. */
   void afterEvent(int slot);
 }

@@ -2,9 +2,9 @@ package io.bowline.raft.testkit.simulation;
 
 import org.jspecify.annotations.Nullable;
 
-/** One thing that happens at one instant: an item of the {@link EventQueue}. */
+/** An action scheduled for one instant of simulated time. */
 public abstract class Event {
-  /** The kinds of events, for the trace; the code stands in the hash and never changes. */
+  /** The kinds of event. Their numeric codes are part of the trace hash and must not change. */
   public enum Kind {
     TURN(1),
     TIMER(2),
@@ -33,14 +33,20 @@ public abstract class Event {
   private long tie;
   private long sequence;
 
-  /** Of the hardware or the world at that slot: happens whatever becomes of processes. */
+  /**
+   * Creates a hardware or simulator event, which runs even if the machine's process is dead or
+   * paused.
+   */
   public Event(Kind kind, int slot) {
     this.kind = kind;
     this.slot = slot;
     this.life = null;
   }
 
-  /** Of one process: is dropped when it dies and waits while it is paused. */
+  /**
+   * Creates an event of a process. It is dropped if the process dies and deferred while it is
+   * paused.
+   */
   public Event(Kind kind, Life life) {
     this.kind = kind;
     this.slot = life.slot();
@@ -49,12 +55,12 @@ public abstract class Event {
 
   public abstract void happen();
 
-  /** What the trace hash shall cover beside time, slot and kind. */
+  /** Returns a value to include in the trace hash in addition to time, slot and kind. */
   public long fingerprint() {
     return 0;
   }
 
-  /** For the written trace only. */
+  /** Describes the event for the text trace. The description does not affect the trace hash. */
   public String describe() {
     return "";
   }

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events to come, by (time, tie, sequence). The tie is drawn: the order of what is due at one
- * instant is a source of faults like any other; the sequence makes the order total.
+ * A binary heap of pending events, ordered by time, a random tie-breaker and insertion order. The
+ * tie-breaker makes different seeds explore different orders of simultaneous events.
  */
 final class EventQueue {
   private final Prng ties;
@@ -39,12 +39,12 @@ final class EventQueue {
     heap[at] = event;
   }
 
-  /** The next event, not taken; {@code null} if there is none. */
+  /** Returns the next event without removing it, or null if the queue is empty. */
   @Nullable Event peek() {
     return size == 0 ? null : heap[0];
   }
 
-  /** Takes the next event; {@code null} if there is none. */
+  /** Removes and returns the next event, or returns null if the queue is empty. */
   @Nullable Event poll() {
     if (size == 0) {
       return null;

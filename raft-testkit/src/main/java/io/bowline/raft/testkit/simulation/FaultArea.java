@@ -1,21 +1,21 @@
 package io.bowline.raft.testkit.simulation;
 
-/** Where a fault strikes; a run can be held to some of them. */
+/** The categories of injected faults. A run can be restricted to some of them. */
 public enum FaultArea {
-  /** What lies between the machines. */
+  /** Partitions and message loss, delay or corruption. */
   NETWORK,
-  /** Processes and the machines they run on. */
+  /** Process crashes, pauses and power cuts. */
   NODE,
-  /** What is read from a disk, written to it and kept by it. */
+  /** I/O errors, stalls and loss or corruption of stored data. */
   DISK,
-  /** How fast time passes on a machine. */
+  /** Changes in the rate of a machine's clock. */
   CLOCK,
-  /** The clients. */
+  /** Client faults, such as crashes and pauses. */
   CLIENT,
-  /** What an operator does, in order. */
+  /** Planned operations, such as graceful restarts and membership changes. */
   OPERATOR,
-  /** Code that is called and is not the library's. */
+  /** User code, such as a state machine, codec or listener, that throws or blocks. */
   FOREIGN,
-  /** Nowhere: for a while nothing is wrong. */
+  /** Fault-free phases, in which stricter checks apply. */
   CALM
 }

@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.simulation;
 
 /**
- * One life of a process, from its start to its crash. What a dead one still has in queues is
- * dropped; what a paused one has waits.
+ * The lifetime of one simulated process, from start to exit. Its events are deferred while it is
+ * paused and dropped once it is dead.
  */
 public final class Life {
   private final int slot;
@@ -15,12 +15,12 @@ public final class Life {
     this.number = number;
   }
 
-  /** Place of the machine in the simulation: nodes first, clients behind them. */
+  /** Returns the machine's index in the simulation. Nodes come first, then clients. */
   public int slot() {
     return slot;
   }
 
-  /** Counts the lives of this machine, from 1. */
+  /** Returns this process's start number on its machine, counting from 1. */
   public int number() {
     return number;
   }

@@ -1,24 +1,27 @@
 package io.bowline.raft.testkit.simulation;
 
-/** Longs by longs, without an object for each: keys are never 0, absent is 0. */
+/**
+ * A hash map from {@code long} to {@code long} without boxing. Keys must not be 0, and a missing
+ * key reads as 0. Not thread-safe.
+ */
 public final class LongTable {
   private long[] keys = new long[256];
   private long[] values = new long[256];
   private int size;
 
-  /** An empty one. */
+  /** Creates an empty table. */
   public LongTable() {}
 
   public int size() {
     return size;
   }
 
-  /** What is there, or 0. */
+  /** Returns the key's value, or 0 if it is absent. */
   long get(long key) {
     return values[slotOf(key)];
   }
 
-  /** Puts it there unless something is; says what was there before, or 0. */
+  /** Stores the value if the key is absent. Returns the existing value, or 0 if there was none. */
   public long putIfAbsent(long key, long value) {
     int slot = slotOf(key);
     if (keys[slot] == key) {
@@ -36,7 +39,7 @@ public final class LongTable {
 
   private int slotOf(long key) {
     if (key == 0) {
-      throw new IllegalArgumentException("0 stands for an empty place");
+      throw new IllegalArgumentException("key must not be 0, which marks an empty slot");
     }
     int slot = (int) Prng.mix(key) & (keys.length - 1);
     while (keys[slot] != 0 && keys[slot] != key) {

@@ -4,17 +4,18 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A rare event of which every campaign of some thousand runs must have seen at least one: what has
- * not happened was not tested. Each room of the testkit has an enum of its own.
+ * A coverage point: a rare event that a campaign of a few thousand runs must reach at least once,
+ * to show that the case was tested. Each area of the testkit declares its coverage points in an
+ * enum.
  */
 public interface Mark {
-  /** The name of the constant. */
+  /** Returns the name of the enum constant. */
   String name();
 
-  /** The areas of faults without which it hardly occurs. */
+  /** Returns the fault areas that must be enabled for this event to be likely. */
   List<FaultArea> needs();
 
-  /** As it stands in a report: lower case, words apart. */
+  /** Returns the name used in reports, in lower case with spaces. */
   default String text() {
     return name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }

@@ -5,26 +5,23 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * How often each named rare event occurred in a run ("sometimes" assertions): coverage that a
- * campaign can demand.
- */
+/** Coverage counters: how often a run reached each {@link Mark}. Not thread-safe. */
 public final class Marks {
   private final Map<Mark, long[]> counts = new HashMap<>();
 
   /** The newest term that had a leader. */
   public long newestTerm;
 
-  /** How often the power of all machines went. */
+  /** The number of power cuts that hit all nodes at once. */
   public long cutsOfAll;
 
-  /** When a leader's process ended last, ns; negative if none has. */
+  /** Simulated time of the last leader crash in nanoseconds, or negative if there was none. */
   public long leaderDiedAt = Long.MIN_VALUE;
 
-  /** When a client's did. */
+  /** Simulated time of the last client crash in nanoseconds, or negative if there was none. */
   public long clientDiedAt = Long.MIN_VALUE;
 
-  /** Nothing has occurred yet. */
+  /** Creates empty counters. */
   public Marks() {}
 
   public void hit(Mark mark) {
@@ -37,7 +34,7 @@ public final class Marks {
     }
   }
 
-  /** Those that occurred. */
+  /** Returns the count of each coverage point reached, keyed by {@link Mark#text}. */
   public SortedMap<String, Long> seen() {
     SortedMap<String, Long> seen = new TreeMap<>();
     counts.forEach((mark, count) -> seen.put(mark.text(), count[0]));

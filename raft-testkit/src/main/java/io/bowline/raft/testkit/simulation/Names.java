@@ -5,7 +5,10 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
 
-/** The names in a simulated world: its cluster, its groups, and each machine by its slot. */
+/**
+ * The IDs, addresses and paths used in simulations. Node names derive from the machine's zero-based
+ * index, its slot.
+ */
 public final class Names {
   public static final ClusterId CLUSTER = ClusterId.of("sim");
   public static final GroupId GROUP = GroupId.of("group");
@@ -13,35 +16,35 @@ public final class Names {
   /** The second group of each host, in runs that have one. */
   public static final GroupId NEIGHBOUR = GroupId.of("neighbour");
 
-  /** Of the group's files, on each machine. */
+  /** The main group's data directory on each machine. */
   public static final Path DIRECTORY = Path.of("/data/group");
 
-  /** Of the second group's files. */
+  /** The second group's data directory on each machine. */
   public static final Path NEIGHBOURS_DIRECTORY = Path.of("/data/neighbour");
 
   private Names() {}
 
-  /** The node in that slot. */
+  /** Returns the node ID for a slot: {@code n1} for slot 0, and so on. */
   public static NodeId id(int slot) {
     return NodeId.of("n" + (slot + 1));
   }
 
-  /** Where it listens. */
+  /** Returns the address of the node in a slot. */
   public static String address(int slot) {
     return address(id(slot));
   }
 
-  /** Where that node listens. */
+  /** Returns the address of a node. */
   public static String address(NodeId id) {
     return id + ":7000";
   }
 
-  /** Another name of the same place, to which an operator may move it. */
+  /** Returns a second address of the same machine, used to test address changes. */
   public static String alias(int slot) {
     return id(slot) + ".moved:7000";
   }
 
-  /** The slot of that node. */
+  /** Returns the slot of a node. */
   public static int slot(NodeId id) {
     return Integer.parseInt(id.value(), 1, id.value().length(), 10) - 1;
   }

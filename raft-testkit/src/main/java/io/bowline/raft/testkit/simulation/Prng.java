@@ -3,9 +3,11 @@ package io.bowline.raft.testkit.simulation;
 import java.util.random.RandomGenerator;
 
 /**
- * The testkit's only source of random numbers: SplitMix64 (Steele, Lea, Flood, OOPSLA'14), fixed
- * here so that no JDK can change a seed's run. {@link #split} depends on the seed and a name and
- * not on what was drawn, so that one more draw in one place does not shift the others.
+ * The testkit's random number generator: SplitMix64 (Steele, Lea and Flood, OOPSLA 2014),
+ * implemented here so that a seed gives the same run on every JDK.
+ *
+ * <p>{@link #split} depends only on the seed and a name, so an extra draw from one stream does not
+ * shift the others. Not thread-safe.
  */
 public final class Prng implements RandomGenerator {
   private static final long GAMMA = 0x9e3779b97f4a7c15L;
@@ -16,13 +18,13 @@ public final class Prng implements RandomGenerator {
   private long state;
   private long draws;
 
-  /** The sequence of that seed. */
+  /** Creates a generator with the given seed. */
   public Prng(long seed) {
     this.seed = seed;
     this.state = mix(seed);
   }
 
-  /** An independent source for one purpose. */
+  /** Returns an independent generator derived from this generator's seed and {@code name}. */
   public Prng split(String name) {
     long hash = FNV_OFFSET;
     for (int i = 0; i < name.length(); i++) {
@@ -31,7 +33,7 @@ public final class Prng implements RandomGenerator {
     return new Prng(mix(seed + GAMMA) ^ hash);
   }
 
-  /** Spreads every bit of the argument over the result; a bijection. */
+  /** Hashes a value with a bijection in which every input bit affects the whole result. */
   public static long mix(long value) {
     long z = value;
     z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
@@ -39,16 +41,16 @@ public final class Prng implements RandomGenerator {
     return z ^ (z >>> 31);
   }
 
-  /** What {@link #mix} made this of: shifts and odd factors undone in reverse. */
+  /** Returns the inverse of {@link #mix}. */
   public static long unmix(long mixed) {
     long z = mixed ^ (mixed >>> 31) ^ (mixed >>> 62);
-    z *= 0x319642b2d24d8ec3L; // the inverse of the second factor modulo 2^64
+    z *= 0x319642b2d24d8ec3L; // Inverse of mix's second multiplier modulo 2^64.
     z = z ^ (z >>> 27) ^ (z >>> 54);
-    z *= 0x96de1b173f119089L; // and of the first
+    z *= 0x96de1b173f119089L; // Inverse of mix's first multiplier.
     return z ^ (z >>> 30) ^ (z >>> 60);
   }
 
-  /** How many numbers were drawn so far. */
+  /** Returns how many numbers have been drawn. */
   public long draws() {
     return draws;
   }
@@ -91,7 +93,8 @@ public final class Prng implements RandomGenerator {
 
   private static void requireRange(long origin, long bound) {
     if (bound <= origin) {
-      throw new IllegalArgumentException("nothing lies in [" + origin + ", " + bound + ")");
+      throw new IllegalArgumentException(
+          "empty range [" + origin + ", " + bound + "): bound must exceed origin");
     }
   }
 
@@ -110,34 +113,39 @@ public final class Prng implements RandomGenerator {
     return (nextLong() >>> 40) * 0x1p-24f;
   }
 
-  /** Not offered: the JDK's algorithm may differ between versions. */
+  /** Unsupported, because the JDK's algorithm may differ between versions. */
   @Override
   public double nextGaussian() {
-    throw new UnsupportedOperationException("use exponential or nextDouble");
+    throw new UnsupportedOperationException(
+        "nextGaussian is not reproducible across JDKs; use exponential or nextDouble");
   }
 
-  /** Not offered: the JDK's algorithm may differ between versions. */
+  /** Unsupported, because the JDK's algorithm may differ between versions. */
   @Override
   public double nextExponential() {
-    throw new UnsupportedOperationException("use exponential(mean)");
+    throw new UnsupportedOperationException(
+        "nextExponential is not reproducible across JDKs; use exponential(mean)");
   }
 
-  /** True with that probability; draws nothing if it is 0. */
+  /** Returns true with the given probability. A probability of 0 consumes no random number. */
   public boolean chance(double probability) {
     return probability > 0 && nextDouble() < probability;
   }
 
-  /** Exponentially distributed, at most 20 means; 0 if the mean is. */
+  /**
+   * Draws an exponentially distributed value, capped at 20 times the mean. Returns 0 if the mean is
+   * not positive.
+   */
   public long exponential(long mean) {
     if (mean <= 0) {
       return 0;
     }
-    // StrictMath: interpreter, compiled code and CPUs may differ by an ulp in Math.log
+    // Use StrictMath because Math.log can differ between the interpreter, compiled code and CPUs.
     double value = -StrictMath.log(1.0 - nextDouble()) * mean;
     return (long) Math.min(value, 20.0 * mean);
   }
 
-  /** Between the bounds, each order of magnitude alike. */
+  /** Draws a value between two positive bounds, with each order of magnitude equally likely. */
   public long logUniform(long low, long high) {
     double span = StrictMath.log((double) high / low);
     return Math.min(high, (long) (low * StrictMath.exp(span * nextDouble())));

@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.simulation;
 
 /**
- * Unwinds the stack of a process that crashed in the middle of a call; no code of a node may go on
- * after it, and none that does can reach the world.
+ * Thrown to unwind the stack of a simulated process that crashed during a call. Code that catches
+ * it and continues can no longer reach the disk or network.
  */
 public final class ProcessDied extends Error {
   private static final long serialVersionUID = 1L;

@@ -1,11 +1,11 @@
 package io.bowline.raft.testkit.simulation;
 
 /**
- * The simulator's queue with nothing to do: the bound for the speed of a run. So many events are in
- * it as in a run, and each does nothing but put itself back.
+ * A benchmark of the event queue, which gives an upper bound on simulation speed. Its events do
+ * nothing but reschedule themselves.
  */
 public final class QueueAlone {
-  /** As many as wait in a run of the default mix. */
+  /** The typical queue length in a run with the default faults. */
   private static final int EVENTS = 256;
 
   private static final int STEPS_BETWEEN_LOOKS = 1 << 16;
@@ -13,9 +13,9 @@ public final class QueueAlone {
   private QueueAlone() {}
 
   /**
-   * Runs it for so long.
+   * Runs the benchmark on the calling thread.
    *
-   * @param nanos of wall time, more than 0
+   * @param nanos the wall-clock duration, greater than 0
    * @return events per second
    */
   public static double eventsPerSecond(long nanos) {

@@ -1,59 +1,63 @@
 package io.bowline.raft.testkit.simulation;
 
 /**
- * Looks on at a run, for pictures and tools; changes nothing of it: the same seed has the same hash
- * with an observer and without. Called on the thread that runs, in the order in which things
- * happen. Machines have slots: nodes from 0, clients behind them. Times are ns of true time since
- * the beginning of the run. What is text is formatted for observers only.
+ * Receives the events of a run, for visualisations and tools. Observing does not change a run or
+ * its trace hash.
+ *
+ * <p>Methods are called on the simulation thread, in event order. Machines are identified by slot:
+ * nodes from 0, then clients. Times are simulated nanoseconds since the start of the run.
  */
 public interface RunObserver {
-  /** Sees nothing, and costs nothing. */
+  /** An observer that ignores everything. With it, the simulator skips formatting descriptions. */
   RunObserver NONE = new RunObserver() {};
 
-  /** Before all else: so many machines are for nodes, spare ones included. */
+  /** Called first, with the number of node machines, including spares. */
   default void machines(int nodes) {}
 
   /**
-   * A message was handed to the network.
+   * A message was sent.
    *
-   * @param id of this message in this run, from 1; a duplicate has one of its own
-   * @param type such as {@code AppendEntries} or {@code ClientRequest}
+   * @param id identifies the message within the run, counting from 1
+   * @param type the message type, such as {@code AppendEntries} or {@code ClientRequest}
    */
   default void message(long id, long sentNanos, int from, int to, String type, String text) {}
 
-  /** That message has arrived; more than once if it was duplicated. */
+  /** A message was delivered. Called again for each duplicate. */
   default void delivered(long id, long atNanos) {}
 
-  /** That message will never arrive. */
+  /** A message was dropped. */
   default void lost(long id, long atNanos, String why) {}
 
-  /** What a node is from now on: {@code FOLLOWER}, {@code CANDIDATE} or {@code LEADER}. */
+  /** A node's role changed to {@code FOLLOWER}, {@code CANDIDATE} or {@code LEADER}. */
   default void role(long atNanos, int slot, String role, long term) {}
 
-  /** How far a node's log goes, and how much of it a loss of power would leave. */
+  /** Reports a node's last log entry and the last index that would survive a power cut. */
   default void log(long atNanos, int slot, long lastIndex, long lastTerm, long durableIndex) {}
 
-  /** How far a node knows entries to be committed. */
+  /** Reports a node's commit index. */
   default void commit(long atNanos, int slot, long index) {}
 
-  /** How far a node's state machine is. */
+  /** Reports a node's applied index. */
   default void applied(long atNanos, int slot, long index) {}
 
-  /** A force that began then has ended now. */
+  /** An fsync that started at {@code fromNanos} completed at {@code toNanos}. */
   default void forced(long fromNanos, long toNanos, int slot, boolean failed) {}
 
-  /** A process {@code started}, {@code crashed}, {@code paused}, {@code halted} and so on. */
+  /**
+   * A process changed state, for example {@code started}, {@code crashed}, {@code paused} or {@code
+   * halted}.
+   */
   default void life(long atNanos, int slot, String what) {}
 
-  /** A fault strikes; it is undone then. */
+  /** A fault was injected and will be undone at {@code untilNanos}. */
   default void fault(long atNanos, long untilNanos, String text) {}
 
-  /** A call of a client, or of a node's embedder, has ended. */
+  /** A call completed, whether made through a client or directly on a node. */
   default void call(long fromNanos, long toNanos, int client, String text, String outcome) {}
 
-  /** A node or a client has written a line to its log; the host's own log gets none of them. */
+  /** A node or client logged a line. Such lines do not reach the JVM's logging backend. */
   default void logged(long atNanos, String level, String text) {}
 
-  /** A check has seen what must not be; the run ends. */
+  /** A check failed, which ends the run. */
   default void failed(SimulationFailure failure) {}
 }

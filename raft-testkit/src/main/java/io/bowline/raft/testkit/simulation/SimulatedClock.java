@@ -1,13 +1,13 @@
 package io.bowline.raft.testkit.simulation;
 
 /**
- * A machine's monotonic clock: an offset of its own, and a rate a little off the true one. It never
- * steps; it stands still while the machine is suspended.
+ * A machine's monotonic clock, with its own offset and drift relative to simulated time. It never
+ * jumps, but it can be stopped. All times are in nanoseconds.
  */
 public final class SimulatedClock {
   private static final long MILLION = 1_000_000;
 
-  /** Further ahead nobody means to wait: a sum has overflowed. */
+  /** A deadline further ahead than this is assumed to result from an overflow. */
   private static final long YEAR_NANOS = 365L * 24 * 3_600 * 1_000_000_000L;
 
   private final long ownRate;
@@ -16,9 +16,9 @@ public final class SimulatedClock {
   private long baseShown;
 
   /**
-   * A clock that shows {@code offset} at the beginning of time.
+   * Creates a clock that reads {@code offset} at simulated time 0.
    *
-   * @param partsPerMillion how much too fast it runs
+   * @param partsPerMillion the drift; positive is fast
    */
   public SimulatedClock(long offset, long partsPerMillion) {
     this.ownRate = partsPerMillion;
@@ -26,13 +26,13 @@ public final class SimulatedClock {
     this.baseShown = offset;
   }
 
-  /** What it shows at that true time. */
+  /** Returns the clock's reading at the given simulated time. */
   public long read(long time) {
     if (time < baseTime) {
-      return baseShown; // it stands still
+      return baseShown; // The clock is stopped.
     }
     long passed = time - baseTime;
-    // parts of the sum, so that no product of nanoseconds overflows within centuries
+    // Split into seconds and a remainder so that multiplying by the drift does not overflow.
     long seconds = passed / 1_000_000_000L;
     long rest = passed % 1_000_000_000L;
     return baseShown
@@ -41,7 +41,7 @@ public final class SimulatedClock {
         + Math.floorDiv(rest * partsPerMillion, MILLION);
   }
 
-  /** From now on it runs too fast by so much; 0 for the rate it was made with. */
+  /** Sets the drift from {@code now} on. A value of 0 restores the initial drift. */
   public void rate(long newPartsPerMillion, long now) {
     if (now >= baseTime) {
       baseShown = read(now);
@@ -50,33 +50,42 @@ public final class SimulatedClock {
     partsPerMillion = newPartsPerMillion == 0 ? ownRate : newPartsPerMillion;
   }
 
-  /** It stands still for so long. */
+  /** Stops the clock for {@code nanos}. */
   public void suspend(long nanos, long now) {
     baseShown = read(now);
     baseTime = Math.max(baseTime, now + nanos);
   }
 
-  /** It goes on, if it stands. */
+  /** Resumes the clock if it is stopped. */
   public void goOn(long now) {
     baseTime = Math.min(baseTime, now);
   }
 
-  /** Until that true time it stands; in the past if it goes. */
+  /**
+   * Returns the simulated time at which a stopped clock resumes. For a running clock it is not in
+   * the future.
+   */
   public long standsUntil() {
     return baseTime;
   }
 
-  /** The first true time, at or behind {@code now}, at which it shows the deadline. */
+  /**
+   * Returns the earliest simulated time, not before {@code now}, at which the clock is running and
+   * has reached the deadline.
+   *
+   * @throws AssertionError if the deadline is more than a year ahead, which indicates an overflow
+   */
   public long trueTimeOf(long deadline, long now) {
     long time = Math.max(now, baseTime);
     long shown = read(time);
     if (deadline - shown > YEAR_NANOS) {
       throw new AssertionError(
-          "a timer for " + deadline + " ns at " + shown + " ns: its deadline has overflowed");
+          "timer deadline " + deadline + " ns has overflowed; the clock reads " + shown + " ns");
     }
     while (deadline - shown > 0) {
       long ahead = deadline - shown;
-      time += Math.max(1, ahead - ahead / 8); // slower than any rate that is drawn
+      // Step by 7/8 so that a fast clock does not overshoot.
+      time += Math.max(1, ahead - ahead / 8);
       shown = read(time);
     }
     return time;

@@ -10,11 +10,19 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run: a seed, virtual time, one thread, and a queue of what will happen. Whatever the world
- * does to a node is an event here, and so is each turn of one of its stages.
+ * A deterministic discrete-event simulation, driven by a seed and virtual time. Every task, timer,
+ * delivery and fault is an event in one queue. Not thread-safe: events run on the calling thread.
+ *
+ * <p>The event loop enforces these checks:
+ *
+ * <ul>
+ *   <li>{@code SPINS}: at most 200,000 events run without time advancing.
+ *   <li>{@code FOREIGN_CONTAINED}: no exception injected into user code escapes a node's task.
+ *   <li>{@code THREAD_CLEAN}: an interrupt set by user code is cleared before the task ends.
+ * </ul>
  */
 public final class Simulation {
-  /** So much never happens at one instant, unless something goes round in a circle. */
+  /** More events than this at one instant indicate a livelock. */
   private static final int MOST_AT_ONCE = 200_000;
 
   private final long seed;
@@ -34,15 +42,15 @@ public final class Simulation {
   private final GuardedLogger.Diversion log = this::logged;
   private boolean isInside;
 
-  /** The run of that seed. */
+  /** Creates a simulation without a text trace. */
   public Simulation(long seed) {
     this(seed, null);
   }
 
   /**
-   * The run of that seed with a written trace.
+   * Creates a simulation.
    *
-   * @param text gets a line for each event
+   * @param text receives one trace line per event; may be null
    */
   public Simulation(long seed, @Nullable Appendable text) {
     this.seed = seed;
@@ -51,27 +59,29 @@ public final class Simulation {
     this.trace = new Trace(text);
   }
 
-  /** What decides everything. */
+  /** Returns the seed, which determines the whole run. */
   public long seed() {
     return seed;
   }
 
-  /** The source for one purpose, independent of all others. */
+  /** Returns a new, independent random stream derived from the seed and {@code purpose}. */
   public Prng random(String purpose) {
     return random.split(purpose);
   }
 
-  /** True time, ns since the beginning; no node can see it. */
+  /**
+   * Returns the simulated nanoseconds since the start. Nodes see only their own drifting clocks.
+   */
   public long now() {
     return now;
   }
 
-  /** The rare events of this run. */
+  /** Returns the coverage counters of this run. */
   public Marks marks() {
     return marks;
   }
 
-  /** What happened to which machine, and how often. */
+  /** Returns the event and message counters of each machine. */
   public WorldCounts counts() {
     return counts;
   }
@@ -81,7 +91,7 @@ public final class Simulation {
     return observer;
   }
 
-  /** Whether somebody does: what is formatted is formatted for them only. */
+  /** Returns whether an observer is set. Without one, callers can skip formatting descriptions. */
   public boolean isObserved() {
     return observer != RunObserver.NONE;
   }
@@ -90,7 +100,7 @@ public final class Simulation {
     observer = looksOn;
   }
 
-  /** What happened so far. */
+  /** Returns the trace of the events so far. */
   public Trace trace() {
     return trace;
   }
@@ -107,7 +117,7 @@ public final class Simulation {
     return crc.getValue();
   }
 
-  /** Adds a check that looks on at each event. */
+  /** Adds a check that runs after every event. */
   void check(Checker checker) {
     checkers.add(checker);
   }
@@ -116,7 +126,10 @@ public final class Simulation {
     queue.add(event, Math.max(time, now));
   }
 
-  /** Something that the world does, at that slot, for the trace. */
+  /**
+   * Schedules an action outside any process, so crashes and pauses do not affect it. {@code slot}
+   * (-1 for none) and {@code what} label it in the trace.
+   */
   public Event world(long time, int slot, String what, Runnable action) {
     Event event =
         new Event(Event.Kind.WORLD, slot) {
@@ -134,12 +147,12 @@ public final class Simulation {
     return event;
   }
 
-  /** Runs for so long. */
+  /** Runs for the given length of simulated time. */
   public void run(Duration length) {
     runUntil(now + length.toNanos());
   }
 
-  /** Runs until that time, even if nothing happens any more. */
+  /** Runs all events due by {@code end}, in nanoseconds, and advances simulated time to it. */
   public void runUntil(long end) {
     boolean more = true;
     while (more) {
@@ -149,9 +162,9 @@ public final class Simulation {
   }
 
   /**
-   * Lets the next event happen if it is due by then.
+   * Runs the next event if it is due at or before {@code end}.
    *
-   * @return false if there is none
+   * @return false if no event is due
    */
   public boolean stepBefore(long end) {
     Event event = queue.peek();
@@ -161,14 +174,18 @@ public final class Simulation {
       if (event.isCancelled()) {
         event = queue.peek();
       } else if (life != null && life.pausedUntil() > event.time()) {
-        queue.add(event, life.pausedUntil()); // all that waited comes in a burst
+        queue.add(event, life.pausedUntil()); // Deferred events run in a burst on resume.
         event = queue.peek();
       } else {
         atOnce = event.time() == now ? atOnce + 1 : 0;
         now = event.time();
         if (atOnce > MOST_AT_ONCE) {
           throw failure(
-              "SPINS", "time stands still, at slot " + event.slot() + ": " + event.describe());
+              "SPINS",
+              "livelock: simulated time is not advancing, at slot "
+                  + event.slot()
+                  + ": "
+                  + event.describe());
         }
         step(event);
         return true;
@@ -192,7 +209,7 @@ public final class Simulation {
     }
   }
 
-  /** What is logged meanwhile belongs to this run. */
+  /** Runs code with its log output redirected to this simulation. */
   private void inside(Runnable code) {
     if (isInside) {
       code.run();
@@ -216,7 +233,10 @@ public final class Simulation {
     }
   }
 
-  /** Foreign code has interrupted its thread: its caller cleans up behind it. */
+  /**
+   * Requires the thread's interrupt flag to be clear after this event. Called when user code has
+   * interrupted the thread.
+   */
   public void mustBeClean() {
     mustBeClean = true;
   }
@@ -224,11 +244,14 @@ public final class Simulation {
   private void requireCleanThread(Event event) {
     mustBeClean = false;
     if (Thread.interrupted()) {
-      throw failure("THREAD_CLEAN", "a thread comes back interrupted from " + event.describe());
+      throw failure("THREAD_CLEAN", "the interrupt flag is still set after " + event.describe());
     }
   }
 
-  /** Runs code of a process; its death unwinds to here, and nothing of foreign code does. */
+  /**
+   * Runs code of a simulated process. Catches {@link ProcessDied}, and fails the run if an
+   * exception injected into user code escapes.
+   */
   public void run(Runnable code) {
     try {
       inside(code);
@@ -236,13 +259,15 @@ public final class Simulation {
       trace.line(now, -1, "unwound");
     } catch (Exception | Error thrown) {
       if (failure == null && Thrown.isForeign(thrown)) {
-        throw failure("FOREIGN_CONTAINED", "a thread of the node dies of " + thrown);
+        throw failure(
+            "FOREIGN_CONTAINED",
+            "an exception from user code escaped and would kill a node thread: " + thrown);
       }
       throw thrown;
     }
   }
 
-  /** The same, in a turn of that executor. */
+  /** Runs code of a simulated process as a task of the given executor. */
   void runOn(StageExecutor executor, Runnable code) {
     running = executor;
     try {
@@ -252,14 +277,16 @@ public final class Simulation {
     }
   }
 
-  /** The executor whose turn it is; {@code null} before the node's stages turn. */
+  /**
+   * Returns the executor of the current task, or null outside any stage, such as during startup.
+   */
   public @Nullable StageExecutor running() {
     return running;
   }
 
   /**
-   * Ends the run: a check has seen what must not be. The first one counts, and ends the run at the
-   * end of this event even if the code under test catches what is thrown.
+   * Records a failed check and returns the error to throw. The first failure ends the run after the
+   * current event, even if the code under test catches it.
    */
   public SimulationFailure failure(String check, String what) {
     SimulationFailure made = new SimulationFailure(seed, check, trace.events(), now, what);

@@ -2,7 +2,10 @@ package io.bowline.raft.testkit.simulation;
 
 import java.util.Locale;
 
-/** A check has seen what must not be: which one, at which step, and how to see it again. */
+/**
+ * Thrown when a simulation check fails. It identifies the check, the step and the seed that
+ * reproduces the failure.
+ */
 public final class SimulationFailure extends AssertionError {
   /** The {@link #check()} of a run whose history could be shown neither correct nor incorrect. */
   public static final String HISTORY_UNDECIDED = "HISTORY_UNDECIDED";
@@ -28,17 +31,17 @@ public final class SimulationFailure extends AssertionError {
     this.step = step;
   }
 
-  /** What replays it. */
+  /** Returns the seed that reproduces the failure. */
   public long seed() {
     return seed;
   }
 
-  /** The name of the check, as in docs/development.md. */
+  /** Returns the name of the failed check. */
   public String check() {
     return check;
   }
 
-  /** How many events had happened. */
+  /** Returns the number of events run up to the failure. */
   public long step() {
     return step;
   }

@@ -1,18 +1,17 @@
 package io.bowline.raft.testkit.simulation;
 
 /**
- * The cost of one machine so far, as the world has counted it: its network, its disk and the queue
- * of events. Nothing of it is a figure of the product's own.
+ * One machine's resource usage, measured by the simulator independently of the library's metrics.
  *
- * @param turns that its stages had
- * @param wakeUps by its timers
- * @param received messages that came from other nodes
- * @param words of handshakes that came, and connections that were made
- * @param asked messages that it has sent of itself
- * @param answered messages that it has sent as a reply
- * @param bytes of both
- * @param forces of files and directories
- * @param readBacks of entries that it had written before
+ * @param turns tasks run by its stages
+ * @param wakeUps timers fired
+ * @param received messages received from other nodes
+ * @param words handshake messages received, plus connection attempts
+ * @param asked requests sent
+ * @param answered replies sent
+ * @param bytes total size of the requests and replies sent
+ * @param forces fsyncs of files and directories
+ * @param readBacks reads of previously written log entries
  */
 public record Spent(
     long turns,
@@ -24,7 +23,7 @@ public record Spent(
     long bytes,
     long forces,
     long readBacks) {
-  /** What was spent since then. */
+  /** Returns the usage since an earlier measurement. */
   public Spent since(Spent then) {
     return new Spent(
         turns - then.turns,

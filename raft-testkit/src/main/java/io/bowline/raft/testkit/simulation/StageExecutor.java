@@ -6,10 +6,11 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
- * One named executor of one process: a queue whose turns are events, one task each. Tasks of one
- * executor begin in order; which executor is next among those with something to do is decided by
- * the queue's random tie and a drawn delay, and so by the seed. A task whose foreign code does not
- * come back holds one of the executor's threads.
+ * The simulated executor of one stage in one process. Each task runs as one event.
+ *
+ * <p>Tasks of one executor start in order. Random delays and the event queue's tie-breaker decide
+ * how executors interleave. A task that a fault has blocked occupies one of the executor's
+ * simulated threads.
  */
 public final class StageExecutor extends Event implements Executor {
   private final Simulation simulation;
@@ -25,11 +26,11 @@ public final class StageExecutor extends Event implements Executor {
   private long eachStands;
 
   /**
-   * One stage of that process.
+   * Creates an executor.
    *
-   * @param threads how many tasks may stand in foreign code before the others wait
-   * @param meanDelay by which a turn is late in the mean, when it is, in ns
-   * @param workNanos what a turn takes in the mean: what it does is seen when it is over
+   * @param threads how many tasks can be blocked before the others must wait
+   * @param meanDelay mean scheduling delay in nanoseconds, applied to one task in four
+   * @param workNanos mean duration of a task, whose effects appear at its end
    */
   public StageExecutor(
       Simulation simulation,
@@ -54,27 +55,27 @@ public final class StageExecutor extends Event implements Executor {
     goOn();
   }
 
-  /** How many tasks wait, or stand in foreign code. */
+  /** Returns the number of queued or blocked tasks. */
   public int waiting() {
     return tasks.size() + standing.size();
   }
 
-  /** Whether a task stands in foreign code, or one will. */
+  /** Returns whether a task is blocked or the next one will be. */
   public boolean stands() {
     return !standing.isEmpty() || nextStands > 0 || eachStands > 0;
   }
 
-  /** The next task takes so much longer; what it does is seen when it is over. */
+  /** Blocks the next task for {@code nanos}. Its effects appear afterwards. */
   public void nextStands(long nanos) {
     nextStands = nanos;
   }
 
-  /** Each task takes so much longer; 0 for none. */
+  /** Blocks every task for {@code nanos}; 0 turns this off. */
   public void eachStands(long nanos) {
     eachStands = nanos;
   }
 
-  /** Foreign code comes back, and is as fast as it was. */
+  /** Unblocks all tasks and stops blocking new ones. */
   public void release() {
     nextStands = 0;
     eachStands = 0;
@@ -93,7 +94,7 @@ public final class StageExecutor extends Event implements Executor {
   }
 
   private void enqueueTurn() {
-    // mostly at once: most of the interleavings come from the random ties of one instant
+    // Usually add no delay: most interleavings come from the random order of simultaneous events.
     long delay = meanDelay > 0 && random.nextInt(4) == 0 ? random.exponential(meanDelay) : 0;
     long work = workNanos > 0 ? random.nextLong(2 * workNanos) : 0;
     simulation.at(simulation.now() + delay + work, this);
@@ -103,7 +104,7 @@ public final class StageExecutor extends Event implements Executor {
   public void happen() {
     queued = false;
     if (standing.size() >= threads) {
-      return; // it goes on when one of them is back
+      return; // Rescheduled when a blocked task finishes.
     }
     Runnable task = tasks.remove();
     long stands = Math.max(nextStands, eachStands);
@@ -134,7 +135,7 @@ public final class StageExecutor extends Event implements Executor {
     return "stage " + stage + ", " + tasks.size() + " tasks";
   }
 
-  /** A task that foreign code keeps from coming back. */
+  /** A task that is delayed as if it were blocked in user code. */
   private final class Standing extends Event {
     private final Runnable task;
 
@@ -154,14 +155,14 @@ public final class StageExecutor extends Event implements Executor {
 
     @Override
     public String describe() {
-      return "stage " + stage + ", a task comes back";
+      return "stage " + stage + ", blocked task resumes";
     }
   }
 
   private Life ownLife() {
     Life life = life();
     if (life == null) {
-      throw new AssertionError("a stage belongs to a process");
+      throw new AssertionError("stage executor has no process");
     }
     return life;
   }

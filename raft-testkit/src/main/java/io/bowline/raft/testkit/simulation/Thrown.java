@@ -2,18 +2,21 @@ package io.bowline.raft.testkit.simulation;
 
 import org.jspecify.annotations.Nullable;
 
-/** The exceptions of foreign code: whatever its signature says, any of these may come. */
+/**
+ * The kinds of throwable that the simulator injects into user code, regardless of its declared
+ * exceptions.
+ */
 public enum Thrown {
-  /** What everybody expects. */
+  /** An ordinary unchecked exception. */
   RUNTIME_EXCEPTION,
-  /** A checked exception, past the compiler where the signature has none. */
+  /** A checked exception, thrown even if the method does not declare it. */
   CHECKED_EXCEPTION,
-  /** As a class that is not there, or an assertion. */
+  /** An {@link Error}, such as a linkage failure. */
   ERROR,
-  /** No memory: nothing that it has passed through can be believed. */
+  /** An {@link OutOfMemoryError}, after which the state of the calling code cannot be trusted. */
   OUT_OF_MEMORY;
 
-  /** By which it is known again, in the reason of a halt too. */
+  /** The message that identifies an injected throwable, including within a halt reason. */
   public static final String TEXT = "thrown by foreign code in the simulation";
 
   private static final class Checked extends Exception {
@@ -24,7 +27,7 @@ public enum Thrown {
     }
   }
 
-  /** Throws it from the caller. */
+  /** Throws a throwable of this kind. */
   public void spring() {
     switch (this) {
       case RUNTIME_EXCEPTION -> throw new IllegalStateException(TEXT);
@@ -34,12 +37,12 @@ public enum Thrown {
     }
   }
 
-  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // the compiler is to be deceived
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // Bypasses exception checking.
   private static <X extends Throwable> void pastTheCompiler(Throwable checked) throws X {
     throw (X) checked;
   }
 
-  /** Whether it is one of these, or was caused by one. */
+  /** Returns whether the throwable or one of its causes was injected by the simulator. */
   public static boolean isForeign(@Nullable Throwable thrown) {
     for (Throwable at = thrown; at != null; at = at.getCause()) {
       if (TEXT.equals(at.getMessage())) {

@@ -4,8 +4,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rolling 64-bit hash of everything that happened: time, slot, kind and payload of each event,
- * and how many random numbers decided its place. Text is written only if somebody asked for it.
+ * A rolling 64-bit hash of each event's time, slot, kind and payload, used to verify determinism.
+ * It can also write a text line per event.
  */
 public final class Trace {
   private long hash = 1;
@@ -16,17 +16,17 @@ public final class Trace {
     this.text = text;
   }
 
-  /** Equal for two runs of one seed, and practically never for others. */
+  /** Returns the hash, which is equal for identical runs and almost certainly differs otherwise. */
   public long hash() {
     return hash;
   }
 
-  /** How many events happened. */
+  /** Returns the number of events so far. */
   public long events() {
     return events;
   }
 
-  /** Whether somebody reads the lines: formatting is for them only. */
+  /** Returns whether a text trace is being written. If not, callers can skip formatting. */
   public boolean isWritten() {
     return text != null;
   }
@@ -41,12 +41,12 @@ public final class Trace {
     }
   }
 
-  /** Covers one more value. */
+  /** Mixes a value into the hash. */
   void add(long value) {
     hash = Prng.mix(hash * 31 + value);
   }
 
-  /** A line of the written trace. */
+  /** Writes a line to the text trace, if there is one. The hash is unaffected. */
   public void line(long time, int slot, String what) {
     if (text == null) {
       return;

@@ -2,12 +2,12 @@ package io.bowline.raft.testkit.simulation;
 
 import java.util.Arrays;
 
-/** Counts by machine what happens to it and what it sends: one step each, whatever happens. */
+/** Counts each machine's events and sent messages, in constant time per update. Not thread-safe. */
 public final class WorldCounts {
-  /** Their codes begin at 1. */
+  /** One more than the number of event kinds, because their codes start at 1. */
   private static final int KINDS = Event.Kind.values().length + 1;
 
-  /** By machine and kind. */
+  /** Event counts, indexed by {@code slot * KINDS + code}. */
   private long[] events = new long[8 * KINDS];
 
   private long[] asked = new long[8];
@@ -15,10 +15,10 @@ public final class WorldCounts {
   private long[] bytes = new long[8];
   private long largest;
 
-  /** Nothing is counted yet; room is made for each machine that is named. */
+  /** Creates empty counters, which grow as machines appear. */
   public WorldCounts() {}
 
-  /** Something happens at a machine, or at none. */
+  /** Counts an event, unless it belongs to no machine. */
   void event(Event event) {
     int slot = event.slot();
     if (slot >= 0) {
@@ -27,7 +27,7 @@ public final class WorldCounts {
     }
   }
 
-  /** A message of so many bytes leaves a node. */
+  /** Counts a message of {@code length} bytes sent by a node. */
   public void sent(int slot, boolean isReply, int length) {
     makeRoom(slot);
     asked[slot] += isReply ? 0 : 1;
@@ -36,7 +36,7 @@ public final class WorldCounts {
     largest = Math.max(largest, length);
   }
 
-  /** The bytes of the largest message that was sent in this run. */
+  /** Returns the size in bytes of the largest message sent in this run. */
   public long largest() {
     return largest;
   }
@@ -55,7 +55,7 @@ public final class WorldCounts {
     return events[slot * KINDS + kind.code()];
   }
 
-  /** What a machine has cost until now. */
+  /** Returns a machine's resource usage so far, combined with the given disk counters. */
   public Spent of(int slot, long forces, long readBacks) {
     makeRoom(slot);
     return new Spent(

@@ -1,11 +1,10 @@
 /**
- * One run as a world: a seed, virtual time, one thread and a queue of what will happen; random
- * numbers, clocks, the trace and the count of rare events. Knows nothing of disks, networks or
- * nodes. Begin with {@code Simulation}.
+ * The discrete-event engine: virtual time, the event queue, random numbers, clocks, the trace and
+ * coverage counters. It is independent of the simulated disks, networks and nodes. Start with
+ * {@code Simulation}.
  *
- * <p>An embedder meets {@code RunObserver}, {@code SimulationFailure} and {@code FaultArea}; what
- * else is public here is so for the other packages of the testkit only, and may change with each
- * release.
+ * <p>Applications normally need only {@code RunObserver}, {@code SimulationFailure} and {@code
+ * FaultArea}. The other public types exist for the rest of the testkit.
  */
 @NullMarked
 package io.bowline.raft.testkit.simulation;

@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** What a group owes its callers when nothing is wrong is seen to be broken, and to be kept. */
+/** Tests that the checks of fault-free phases detect violations and accept correct behaviour. */
 class CalmChecksTest {
   private static final Duration ANSWERED = Duration.ofMillis(1);
   private static final Duration A_HEARTBEAT = Duration.ofMillis(100);
@@ -129,7 +129,7 @@ class CalmChecksTest {
     simulation.run(ANSWERED);
     cluster.calm().end();
 
-    asked.ended(new Outcome.Unknown<>("a fault has struck"));
+    asked.ended(new Outcome.Unknown<>("a fault was injected"));
 
     assertThat(cluster.history().inCalm(Kind.READ, 0)).isNull();
   }
@@ -138,7 +138,7 @@ class CalmChecksTest {
   void callsThatAreSlowAsARuleAreSeen() {
     beCalm();
     for (int i = 0; i < 200; i++) {
-      answer(Duration.ofMillis(10)); // each of them is in time
+      answer(Duration.ofMillis(10)); // Within the limit for a single call.
     }
 
     assertSeen("CALM_MEDIAN", cluster.calm()::end);
@@ -147,7 +147,7 @@ class CalmChecksTest {
   @Test
   void whoCampaignsWhileItHearsItsLeaderIsSeen() {
     Message ask = new Message.PreVote(cluster.id(0), 9, new EntryId(9, 9));
-    cluster.calm().group().sent(0, 1, ask); // it is not calm yet
+    cluster.calm().group().sent(0, 1, ask); // Allowed before the phase begins.
     beCalm();
 
     assertSeen("CALM_NO_CAMPAIGN", () -> cluster.calm().group().sent(0, 1, ask));
@@ -167,11 +167,11 @@ class CalmChecksTest {
     simulation.run(Duration.ofSeconds(5));
     long term = simulation.marks().newestTerm;
     cluster.calm().begin();
-    cutOff(follower()); // so that they never settle
-    cluster.calm().leadershipLost(0, term); // for what was wrong until now
+    cutOff(follower()); // Prevents the nodes from settling.
+    cluster.calm().leadershipLost(0, term); // Allowed: faults were recent.
     simulation.run(Duration.ofMillis(2_500));
 
-    cluster.calm().leadershipLost(0, term - 1); // there is a later term
+    cluster.calm().leadershipLost(0, term - 1); // Allowed: a higher term exists.
 
     assertSeen("CALM_LEADER_STAYS", () -> cluster.calm().leadershipLost(0, term));
   }

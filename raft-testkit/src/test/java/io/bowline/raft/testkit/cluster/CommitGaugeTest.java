@@ -10,8 +10,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code bowline.commit.index} tells what is known to be committed as soon as it is, also while the
- * node's own disk stands still; {@code bowline.apply.index} waits for the disk.
+ * Tests that {@code bowline.commit.index} advances while a node's disk is stalled, whereas {@code
+ * bowline.apply.index} waits for the disk.
  */
 class CommitGaugeTest {
   @Test
@@ -32,7 +32,8 @@ class CommitGaugeTest {
           }
         });
     Cluster cluster = new Cluster(simulation, ClusterSettings.calm(3, 4), new Ledger());
-    cluster.history().questions().onlyCommands(); // a read at the stalled node holds its client
+    // A read on the stalled node would block its client.
+    cluster.history().questions().onlyCommands();
     cluster.start();
     simulation.run(Duration.ofSeconds(10));
     int leader = cluster.leaderSlot();
@@ -41,7 +42,7 @@ class CommitGaugeTest {
     long before = committed[stalled];
 
     cluster.stall(stalled, 5_000_000_000L);
-    simulation.run(Duration.ofMillis(500)); // later it is asked seldom
+    simulation.run(Duration.ofMillis(500)); // After this the leader contacts it less often.
 
     assertThat(committed[leader]).isGreaterThan(before + 20);
     assertThat(committed[stalled]).isGreaterThan(onDisk.last());

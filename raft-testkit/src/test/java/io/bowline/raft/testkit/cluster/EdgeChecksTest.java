@@ -27,7 +27,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a closed node leaves behind, a second group on each host, and directories that come back.
+ * Tests the simulator's shutdown checks, invalid-number injection, second group and data directory
+ * faults.
  */
 class EdgeChecksTest {
   private static final NodeId FIRST = NodeId.of("n1");
@@ -46,7 +47,7 @@ class EdgeChecksTest {
     return serving(ClusterSettings.calm(3, 2));
   }
 
-  /** At rest: what runs after a close begins in the same instant. */
+  /** Stops the workload and returns an idle follower, so that closing it starts immediately. */
   private SimulatedNode resting(Cluster cluster) {
     cluster.history().end();
     simulation.run(Duration.ofSeconds(5));
@@ -95,7 +96,7 @@ class EdgeChecksTest {
   void aTaskThatGoesOnIsSeen() {
     SimulatedNode node = resting(serving());
     StageExecutor spare = (StageExecutor) world(node).spareCallbacks();
-    spare.nextStands(3_600_000_000_000L); // no fault holds it up
+    spare.nextStands(3_600_000_000_000L); // The check does not excuse this executor.
     spare.execute(() -> {});
     node.stop();
 
@@ -105,7 +106,8 @@ class EdgeChecksTest {
   @Test
   void aCloseThatDoesNotEndIsSeen() {
     SimulatedNode node = resting(serving());
-    world(node).stage(Stage.LOG).nextStands(3_600_000_000_000L); // no foreign code runs there
+    // Not excused: it runs no user code.
+    world(node).stage(Stage.LOG).nextStands(3_600_000_000_000L);
     node.stop();
 
     assertSeen("CLOSES_IN_TIME", () -> simulation.run(Duration.ofSeconds(20)));
@@ -136,12 +138,12 @@ class EdgeChecksTest {
     assertThat(simulation.marks().seen()).containsKeys("apply threw", "halted by foreign code");
 
     cluster.behaves(0);
-    cluster.history().end(); // so that nothing is on its way to it
+    cluster.history().end(); // Stop writing so that the node can catch up.
     simulation.run(Duration.ofSeconds(5));
     assertThat(cluster.node(0).lastApplied()).isEqualTo(cluster.ghost().lastIndex());
   }
 
-  // Numbers that cannot be.
+  // Invalid numeric fields.
 
   @Test
   void eachNumberOfAMessageIsFound() {
@@ -171,7 +173,8 @@ class EdgeChecksTest {
 
     assertThat(absurd.instead(new Life(1, 1), Names.GROUP, beat)).isNull();
     assertThat(absurd.instead(member, Names.NEIGHBOUR, beat)).isNull();
-    assertThat(absurd.instead(member, Names.GROUP, beat)).isNull(); // the one that is skipped
+    // The first matching message is skipped.
+    assertThat(absurd.instead(member, Names.GROUP, beat)).isNull();
     assertThat(absurd.instead(member, Names.GROUP, beat))
         .isEqualTo(new Message.Heartbeat(FIRST, Long.MAX_VALUE, 2, 3, 4, 0));
     assertThat(absurd.instead(member, Names.GROUP, beat)).isNull();
@@ -214,7 +217,8 @@ class EdgeChecksTest {
     long ours = cluster.ghost().lastIndex();
     long theirs = neighbour.ghost().lastIndex();
     for (SimulatedNode node : cluster.nodes()) {
-      world(node).stage(Stage.APPLY).nextStands(3_000_000_000L); // whichever comes first
+      // Blocks whichever group applies next.
+      world(node).stage(Stage.APPLY).nextStands(3_000_000_000L);
     }
     simulation.run(Duration.ofSeconds(2));
 
@@ -223,7 +227,7 @@ class EdgeChecksTest {
     assertThat(Math.max(grown, beside)).isGreaterThan(10);
   }
 
-  // Directories.
+  // Data directory faults.
 
   private Cluster founded() {
     Cluster cluster = serving();

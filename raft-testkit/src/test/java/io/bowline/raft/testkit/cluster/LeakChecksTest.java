@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a node that rests still holds is found wherever it is, and its usual belongings are few. */
+/** Tests that the leak checks accept a normal idle node and detect planted leaks. */
 class LeakChecksTest {
   private static final List<Integer> ALL = List.of(0, 1, 2);
 
@@ -33,7 +33,7 @@ class LeakChecksTest {
     simulation.run(Duration.ofSeconds(5));
   }
 
-  /** What stands in a field of a field, and so on, of the first node. */
+  /** Follows a chain of fields from the first node by reflection. */
   private Object inside(String... fields) throws ReflectiveOperationException {
     Object found = Objects.requireNonNull(cluster.node(0).node());
     for (String name : fields) {
@@ -48,7 +48,7 @@ class LeakChecksTest {
     return found;
   }
 
-  @SuppressWarnings("unchecked") // whatever it is of, it takes what nobody looks at
+  @SuppressWarnings("unchecked") // The node never reads the planted elements.
   private Collection<Object> collection(String... fields) throws ReflectiveOperationException {
     return (Collection<Object>) inside(fields);
   }
@@ -90,7 +90,7 @@ class LeakChecksTest {
     assertThat(leak()).contains("NodeLoop.early has 65537 bytes");
   }
 
-  /** Renamed, a counter would be looked for in vain. */
+  /** The checks find counters by field name, so a rename would silently disable them. */
   @Test
   void eachCounterOfWhatWaitsIsThere() {
     RaftNode<?, ?> leader = Objects.requireNonNull(cluster.node(cluster.leaderSlot()).node());

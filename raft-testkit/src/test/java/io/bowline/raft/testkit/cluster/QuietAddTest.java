@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A node is added to a group in which nobody writes, and whose logs are compacted. */
+/** Tests adding a node to an idle group whose logs are compacted. */
 class QuietAddTest {
   private static final int NEWCOMER = 3;
 
@@ -30,7 +30,7 @@ class QuietAddTest {
           new Ledger());
   private final RetainedLogTracker kept = cluster.protocol().kept();
 
-  /** Who starts anew while a snapshot brings it in. */
+  /** The node to restart during the snapshot transfer. */
   enum Victim {
     NOBODY,
     LEADER,
@@ -40,7 +40,7 @@ class QuietAddTest {
   private void await(BooleanSupplier isSo) {
     long limit = simulation.now() + Duration.ofSeconds(20).toNanos();
     while (!isSo.getAsBoolean()) {
-      assertThat(simulation.stepBefore(limit)).as("in time").isTrue();
+      assertThat(simulation.stepBefore(limit)).as("condition met before the deadline").isTrue();
     }
   }
 

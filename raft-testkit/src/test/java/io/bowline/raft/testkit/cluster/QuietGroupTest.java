@@ -21,21 +21,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Nobody proposes any more, and a node comes back: it catches up by what the leader sends of
- * itself, within three heartbeats of the first one that reaches it and a round trip for each probe,
- * and then no entry is sent any more.
+ * Tests that a returning node catches up without new proposals. It must do so within three
+ * heartbeat intervals plus one round trip per probe, after which the leader must stop sending
+ * entries.
  */
 class QuietGroupTest {
   private static final long MILLI = 1_000_000;
   private static final long HEARTBEAT = 100 * MILLI;
 
-  /** There and back, an answer's force, and what a turn may be late. */
+  /** Allows for a network round trip, an fsync and scheduling delays. */
   private static final long ROUND_TRIP = 10 * MILLI;
 
   private static final int PROBES = 4;
   private static final Duration LONG = Duration.ofSeconds(10);
 
-  /** What the leader sends to one node from a moment on. */
+  /** Records the messages sent to one node. */
   private static final class Sent implements SimulatedNetwork.Observer {
     private final Simulation simulation;
     private final int to;
@@ -98,7 +98,7 @@ class QuietGroupTest {
         });
   }
 
-  @SuppressWarnings("unchecked") // the ledger's is the only service here
+  @SuppressWarnings("unchecked") // These tests use only the ledger service.
   private void write(RaftNode<?, ?> node) {
     CheckedCallHistory<LedgerOp, LedgerAnswer> history =
         (CheckedCallHistory<LedgerOp, LedgerAnswer>) cluster.history();
@@ -123,12 +123,12 @@ class QuietGroupTest {
     }
   }
 
-  /** Runs until it holds what its leader holds; nothing is proposed. */
+  /** Runs until the node has caught up with the leader, and checks the time and bytes needed. */
   private void catchesUp(int slot, Sent sent, long mostBytes) {
     long began = simulation.now();
     while (cluster.node(slot).lastApplied() < cluster.node(leader()).lastApplied()) {
       simulation.run(Duration.ofMillis(1));
-      assertThat(simulation.now() - began).as("ns, not caught up").isLessThan(LONG.toNanos());
+      assertThat(simulation.now() - began).as("catch-up time in ns").isLessThan(LONG.toNanos());
     }
     long took = simulation.now() - sent.firstAt;
     System.out.printf(
@@ -180,7 +180,7 @@ class QuietGroupTest {
     Sent toOne = watch(one);
     cluster.restart(one);
     cluster.restart(two);
-    simulation.run(Duration.ofSeconds(3)); // an election
+    simulation.run(Duration.ofSeconds(3)); // Time for an election.
     Sent late = leader() == one ? watch(two) : toOne;
 
     assertThat(cluster.node(one).lastApplied()).isEqualTo(cluster.node(two).lastApplied());
@@ -196,7 +196,7 @@ class QuietGroupTest {
     cut(old, true);
     simulation.run(Duration.ofMillis(1));
     write(old, entries);
-    simulation.run(LONG); // the others have elected one of them
+    simulation.run(LONG); // The other nodes elect a new leader.
     assertThat(leader()).isNotEqualTo(old);
     write(leader(), 1);
     simulation.run(LONG);
@@ -245,9 +245,9 @@ class QuietGroupTest {
     simulation.run(LONG);
 
     assertThat(cluster.node(emptied).lastApplied()).isZero();
-    assertThat(sent.received).as("messages to a directory that nobody named").isZero();
+    assertThat(sent.received).as("messages received by a replica that is not a member").isZero();
     assertThat(sent.bytes)
-        .as("probes, one a heartbeat, which no stream takes")
+        .as("bytes of undeliverable probes, one per heartbeat")
         .isLessThan(16 << 10);
     assertThat(cluster.node(leader()).lastApplied()).isEqualTo(term);
   }

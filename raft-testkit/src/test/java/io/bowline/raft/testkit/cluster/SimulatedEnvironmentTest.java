@@ -68,9 +68,11 @@ class SimulatedEnvironmentTest {
   @Test
   void aDeadlineThatHasOverflowedIsNoTimer() {
     SimulatedClock clock = new SimulatedClock(5, 0);
+    // Adding a timeout to a Long.MIN_VALUE sentinel gives a deadline 292 years ahead, which would
+    // silently stop a leader's timers.
     long neverHeard = Long.MIN_VALUE + 1;
 
-    assertThat(clock.trueTimeOf(-1_000, 10)).isEqualTo(10); // late, so at once
+    assertThat(clock.trueTimeOf(-1_000, 10)).isEqualTo(10); // A past deadline fires immediately.
     assertThatThrownBy(() -> clock.trueTimeOf(neverHeard, 10))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("overflowed")

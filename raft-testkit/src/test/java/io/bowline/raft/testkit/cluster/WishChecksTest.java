@@ -17,7 +17,10 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What is asked of wishes and of removed nodes, broken behind the back of the checks. */
+/**
+ * Tests the checks on operator requests and removed nodes by injecting faults that the checks are
+ * not told about.
+ */
 class WishChecksTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 

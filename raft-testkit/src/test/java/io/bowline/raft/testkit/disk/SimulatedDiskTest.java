@@ -19,7 +19,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The rules of the simulated disk (docs/development.md), one by one. */
+/** Tests each rule of the fault model of {@link SimulatedDisk}. */
 class SimulatedDiskTest {
   private static final Path DIR = Path.of("/data/log");
   private static final Path FILE = DIR.resolve("a");
@@ -115,7 +115,7 @@ class SimulatedDiskTest {
       StringBuilder kept = new StringBuilder();
       for (int sector = 0; sector < 3; sector++) {
         String content = read(after, sector * 512L, 512);
-        assertThat(content.chars().distinct().count()).isEqualTo(1); // whole or not at all
+        assertThat(content.chars().distinct().count()).isEqualTo(1); // Sectors are atomic.
         kept.append(content.charAt(0) == '1' ? '1' : '0');
       }
       survivors.add(kept.toString());
@@ -171,7 +171,7 @@ class SimulatedDiskTest {
     write(file, 0, "new");
     assertThatThrownBy(file::force).isInstanceOf(IOException.class);
 
-    file.force(); // succeeds, and writes nothing
+    file.force(); // Succeeds without writing anything.
 
     assertThat(read(file, 0, 3)).isEqualTo("new");
     assertThat(read(afterPowerCut(1), 0, 3)).isEqualTo("old");
@@ -240,7 +240,7 @@ class SimulatedDiskTest {
     DiskFile after = disk.open(FILE);
     assertThat(read(after, 0, 4096)).matches("1{4096}");
     assertThat(read(after, 4096, 512)).doesNotMatch("1{512}");
-    assertThat(read(after, 4096 + 512, 512)).matches("21{511}"); // what was written is whole
+    assertThat(read(after, 4096 + 512, 512)).matches("21{511}"); // The written sector is intact.
     assertThat(read(after, 4096 + 1024, 3072)).doesNotContain("1111");
     assertThat(read(after, 2 * 4096, 4096)).matches("1{4096}");
     assertThat(machine.counts().sectorsSpoilt).isEqualTo(7);

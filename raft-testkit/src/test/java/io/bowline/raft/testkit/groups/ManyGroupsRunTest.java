@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Some seeds of the world of many groups; {@code -Dgroups.seeds=FIRST-LAST} runs others, and {@code
- * -Dgroups.trace=FILE} writes their events.
+ * Runs a few seeds of the multi-group simulation. Use {@code -Dgroups.seeds=FIRST-LAST} to choose
+ * the seeds and {@code -Dgroups.trace=FILE} to write a trace.
  */
 class ManyGroupsRunTest {
   @Test

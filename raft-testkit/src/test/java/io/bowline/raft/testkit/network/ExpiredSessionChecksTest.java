@@ -13,7 +13,7 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A client that goes on in a session that has expired is seen. */
+/** Tests the detection of clients that keep using an expired session. */
 class ExpiredSessionChecksTest {
   private final ExpiredSessionChecks sessions = new ExpiredSessionChecks(new Simulation(1), 4);
 

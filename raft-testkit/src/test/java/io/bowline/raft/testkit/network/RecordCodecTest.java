@@ -71,7 +71,7 @@ class RecordCodecTest {
             .build();
     byte[] bytes = messages.encode(new Message.AppendEntries(N1, 1, 1, EntryId.ZERO, batch, 0));
 
-    bytes[bytes.length - 10] ^= 1; // the last eight are the commit index
+    bytes[bytes.length - 10] ^= 1; // The last eight bytes are the commit index.
 
     assertThatThrownBy(() -> messages.decode(bytes)).hasMessageContaining("checksum");
   }
@@ -122,7 +122,7 @@ class RecordCodecTest {
   @Test
   void aComponentWithoutAFormIsNamed() {
     assertThatThrownBy(() -> RecordCodec.of(Strange.class))
-        .hasMessageContaining("java.math.BigInteger has no form");
+        .hasMessageContaining("java.math.BigInteger has no codec");
   }
 
   @Test
@@ -132,6 +132,6 @@ class RecordCodecTest {
     byte[] shorter = java.util.Arrays.copyOf(bytes, bytes.length - 1);
 
     assertThatThrownBy(() -> messages.decode(longer)).hasMessageContaining("left");
-    assertThatThrownBy(() -> messages.decode(shorter)).hasMessageContaining("announced");
+    assertThatThrownBy(() -> messages.decode(shorter)).hasMessageContaining("cannot read");
   }
 }

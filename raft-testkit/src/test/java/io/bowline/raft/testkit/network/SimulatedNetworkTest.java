@@ -49,7 +49,7 @@ class SimulatedNetworkTest {
     network.listen("n1:1", 1);
   }
 
-  /** A host that writes down what its transport tells, and takes every directory at its word. */
+  /** A host that records its transport's callbacks and accepts any identity in a handshake. */
   private final class Host implements TransportHandler {
     private final Life life;
     private final Transport transport;
@@ -385,11 +385,11 @@ class SimulatedNetworkTest {
         new Message.AppendEntries(id(0), 1, 1, EntryId.ZERO, GhostGroup.commands(1, 1, 1, 7), 0);
     byte[] intact = network.envelopes.encode(new SimulatedNetwork.Envelope(GROUP, append));
     byte[] flipped = intact.clone();
-    flipped[flipped.length - Long.BYTES - 1] ^= 1; // behind the entries stands the commit index
+    flipped[flipped.length - Long.BYTES - 1] ^= 1; // The commit index follows the entries.
 
     new SimulatedConnection(network, from, to, true).arrivedCorrupt(true, flipped);
     new SimulatedConnection(network, from, to, true)
-        .arrivedCorrupt(false, intact); // the transport's to see
+        .arrivedCorrupt(false, intact); // Without entries, decoding is not checked.
     GhostGroup.assertSeen(
         "CORRUPT_FRAME",
         () -> new SimulatedConnection(network, from, to, true).arrivedCorrupt(true, intact));

@@ -9,7 +9,10 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The simulator's transport, over a calm network: one thread, and its own time. */
+/**
+ * Runs the transport conformance suite against the simulated transport, without faults and in
+ * virtual time.
+ */
 class SimulatedTransportConformanceTest extends TransportConformance {
   private static final Duration STEP = Duration.ofMillis(5);
 
