@@ -4,11 +4,13 @@ import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionOpening;
+import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeEventListener.LeaderView;
 import io.bowline.raft.runtime.request.Proposal;
@@ -34,7 +36,8 @@ final class ClientRequestBatch<C, R> {
           "the connection must complete the client handshake with the group before it "
               + "sends requests");
 
-  private final RaftNode<C, R> node;
+  private final GroupId group;
+  private final NodeRuntime runtime;
   private final StateMachineAdapter<C, R> adapter;
   private final RaftConfig config;
   private final long nowNanos;
@@ -42,17 +45,19 @@ final class ClientRequestBatch<C, R> {
   private final ProposalTracer traces;
 
   ClientRequestBatch(
-      RaftNode<C, R> node,
+      GroupId group,
+      NodeRuntime runtime,
       StateMachineAdapter<C, R> adapter,
       RaftConfig config,
       long nowNanos,
       ReplyBuffer replies) {
-    this.node = node;
+    this.group = group;
+    this.runtime = runtime;
     this.adapter = adapter;
     this.config = config;
     this.nowNanos = nowNanos;
     this.replies = replies;
-    this.traces = node.runtime().traces();
+    this.traces = runtime.traces();
   }
 
   /**
@@ -60,13 +65,13 @@ final class ClientRequestBatch<C, R> {
    * earlier handshake on its connection confirmed the group's current bootstrap ID.
    */
   void take(List<ClientRequest> batch, Greetings greetings) {
-    FoundingId here = node.runtime().foundingId();
+    FoundingId here = runtime.foundingId();
     if (here == null) {
-      Refusal notYet = new Refusal.NotFounded(node.runtime().founding().text());
+      Refusal notYet = new Refusal.NotFounded(runtime.founding().text());
       batch.forEach(request -> refuse(request.id(), notYet));
       return;
     }
-    FoundingId told = greetings.told(node.group());
+    FoundingId told = greetings.told(group);
     if (here.equals(told) && batch.stream().noneMatch(ClientRequest.Greet.class::isInstance)) {
       execute(batch, greetings.name());
       return;
@@ -75,7 +80,7 @@ final class ClientRequestBatch<C, R> {
     for (ClientRequest request : batch) {
       if (request instanceof ClientRequest.Greet greet) {
         greet(greet, here, greetings);
-        told = greetings.told(node.group());
+        told = greetings.told(group);
       } else if (here.equals(told)) {
         greeted.add(request);
       } else {
@@ -90,7 +95,7 @@ final class ClientRequestBatch<C, R> {
     if (pinned == null || pinned.equals(here)) {
       greetings.tell(greet.group(), here);
       replies.add(new ClientReply.Founded(greet.id(), here));
-      node.runtime().news().follow(greetings, replies);
+      runtime.news().follow(greetings, replies);
     } else {
       greetings.forget(greet.group());
       refuse(greet.id(), new Refusal.OtherFounding(pinned, here));
@@ -123,8 +128,8 @@ final class ClientRequestBatch<C, R> {
       }
     }
     UserCodeGuard.clean("the command codec");
-    offer(proposals, some -> node.runtime().propose(some, true), RemoteProposal::refused);
-    offer(queries, some -> node.runtime().read(some, true), RemoteQuery::refused);
+    offer(proposals, some -> runtime.propose(some, true), RemoteProposal::refused);
+    offer(queries, some -> runtime.read(some, true), RemoteQuery::refused);
   }
 
   /**
@@ -166,8 +171,8 @@ final class ClientRequestBatch<C, R> {
   }
 
   private void refuse(long id, Refusal refusal) {
-    node.runtime().refusals().count(refusal);
-    LeaderView view = node.runtime().view();
+    runtime.refusals().count(refusal);
+    LeaderView view = runtime.view();
     replies.add(new ClientReply.Refused(id, refusal, view.leader(), view.leaderAddress()));
   }
 

@@ -14,7 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Remembers, across crashes, the groups for which {@link GroupFactory#destroyed} must still be
+ * Remembers, across crashes, the groups for which {@code GroupFactory.destroyed} must still be
  * called.
  *
  * <p>Each entry is an empty file, {@code destroyed/INCARNATION-GROUP.pending}, in the host

@@ -7,6 +7,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.HostMessage;
+import io.bowline.raft.multigroup.RemoteGroupRequests;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.time.Duration;
 import java.util.Collection;
@@ -34,11 +35,13 @@ import java.util.function.LongFunction;
  * RaftAdmin#within}.
  */
 public final class GroupAdmin {
-  private final RaftHost host;
+  private final RemoteGroupRequests requests;
+  private final NodeEnvironment environment;
   private final long withinNanos;
 
-  GroupAdmin(RaftHost host, Duration within) {
-    this.host = host;
+  GroupAdmin(RemoteGroupRequests requests, NodeEnvironment environment, Duration within) {
+    this.requests = requests;
+    this.environment = environment;
     this.withinNanos = Math.min(TimeUnit.NANOSECONDS.convert(within), TimeUnit.DAYS.toNanos(365));
   }
 
@@ -87,7 +90,7 @@ public final class GroupAdmin {
   private CompletableFuture<GroupsOutcome<NodeId>> ask(
       Collection<NodeId> hosts, LongFunction<HostMessage.Request> word) {
     Map<NodeId, CompletableFuture<String>> all = new TreeMap<>();
-    hosts.forEach(other -> all.put(other, host.commons.errands.ask(other, word, withinNanos)));
-    return GroupsOutcome.of(all, host.environment().executor(NodeEnvironment.Stage.CALLBACK));
+    hosts.forEach(other -> all.put(other, requests.ask(other, word, withinNanos)));
+    return GroupsOutcome.of(all, environment.executor(NodeEnvironment.Stage.CALLBACK));
   }
 }

@@ -15,6 +15,7 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.shared.SharedLog;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -399,11 +400,14 @@ public final class GroupBuilder<C, R> {
         new StateMachineAdapter<>(
             stateMachine, Objects.requireNonNull(commands), Objects.requireNonNull(replies));
     ListenerAdapter events = new ListenerAdapter(listener, world);
+    boolean usesSharedLog = SharedLog.isShared(storage);
     NodeSetup setup =
         new NodeSetup(
             group,
             RaftConfigConverter.ofCore(
-                config, opened.identity(), host.commons.restAfterNanos(config, storage)),
+                config,
+                opened.identity(),
+                host.commons.restAfterNanos(config.electionTimeout(), usesSharedLog)),
             RaftConfigConverter.ofRuntime(config, snapshots),
             opened,
             host.transport(),
@@ -415,7 +419,7 @@ public final class GroupBuilder<C, R> {
             given,
             listensFirst,
             applicationLevel,
-            host.commons.sharing(config, storage));
+            host.commons.sharing(config.electionTimeout(), usesSharedLog));
 
     try {
       return new RaftNode<>(host, group, config, new NodeRuntime(setup), adapter, placeName());

@@ -2,18 +2,20 @@ package io.bowline.raft;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.multigroup.OpenGroups;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the nodes of a host from the time they open until they are fully closed. Thread-safe. */
-final class GroupRegistry {
+final class GroupRegistry implements OpenGroups {
   final Map<GroupId, RaftNode<?, ?>> open = new ConcurrentHashMap<>();
 
   /**
@@ -81,8 +83,19 @@ final class GroupRegistry {
     return all;
   }
 
-  /** Returns the other hosts that share at least one group with this host. */
-  Set<NodeId> hosts() {
+  @Override
+  public @Nullable Replica replica(GroupId group) {
+    RaftNode<?, ?> found = open.get(group);
+    return found == null ? null : found.replica();
+  }
+
+  @Override
+  public List<Replica> replicas() {
+    return new TreeMap<>(open).values().stream().map(RaftNode::replica).toList();
+  }
+
+  @Override
+  public Set<NodeId> peerHosts() {
     Set<NodeId> hosts = new TreeSet<>();
     open.values()
         .forEach(

@@ -74,7 +74,7 @@ public final class HostDirectory {
         HostDirectory directory =
             new HostDirectory(host, log, new DestroyJournal(world.disk(), path), factory);
         directory.finishInterruptedDestroys();
-        host.commons.directories.add(directory);
+        host.directories.add(directory);
         return directory;
       } catch (StorageException | RuntimeException | Error e) {
         log.close();
@@ -167,7 +167,10 @@ public final class HostDirectory {
     all.keySet().removeAll(host.groups.keySet());
     PacedGroupOpener opening =
         new PacedGroupOpener(
-            host,
+            host.node(),
+            host.environment(),
+            host.transport(),
+            host.nodes,
             all.keySet(),
             group -> run(group, Objects.requireNonNull(all.get(group))),
             progress);
@@ -175,7 +178,8 @@ public final class HostDirectory {
     if (closed) {
       opening.stop();
     }
-    return opening.begin().whenComplete((outcome, never) -> openings.remove(opening));
+    return GroupsOutcome.of(opening.begin(), host.environment().executor(Stage.CALLBACK))
+        .whenComplete((outcome, never) -> openings.remove(opening));
   }
 
   /** Runs the operation in the background. The result is an error message, or empty on success. */
@@ -296,7 +300,7 @@ public final class HostDirectory {
     boolean hasReplica =
         holds(group)
             || host.groups.containsKey(group)
-            || host.commons.directories.stream().anyMatch(other -> other.holds(group));
+            || host.directories.stream().anyMatch(other -> other.holds(group));
     if (!hasReplica) {
       if (journal.isInDoubt(group)) {
         throw new RaftException(

@@ -10,6 +10,9 @@ import io.bowline.raft.model.TransferOutcome;
 import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.multigroup.LeaderBalanceAgent;
 import io.bowline.raft.multigroup.LeaderReport;
+import io.bowline.raft.multigroup.OpenGroups;
+import io.bowline.raft.multigroup.OpenGroups.Replica;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -31,27 +34,30 @@ final class HostLeaderships implements LeaderBalanceAgent.Groups {
    * The last sample of a group. It stays valid while the node remains in the same quiescence
    * period.
    */
-  private record Look(
-      RaftNode<?, ?> node, long rest, long commitIndex, long atNanos, LeaderReport led) {}
+  private record Look(Replica node, long rest, long commitIndex, long atNanos, LeaderReport led) {}
 
-  private final RaftHost host;
+  private final NodeId self;
+  private final NodeEnvironment environment;
+  private final OpenGroups openGroups;
   private volatile Map<GroupId, Look> before = Map.of();
 
-  HostLeaderships(RaftHost host) {
-    this.host = host;
+  HostLeaderships(NodeId self, NodeEnvironment environment, OpenGroups openGroups) {
+    this.self = self;
+    this.environment = environment;
+    this.openGroups = openGroups;
   }
 
   @Override
   public Set<NodeId> hosts() {
-    return host.nodes.hosts();
+    return openGroups.peerHosts();
   }
 
   @Override
   public void report(Consumer<List<LeaderReport>> receiver) {
     Map<GroupId, Look> next = new TreeMap<>();
-    List<RaftNode<?, ?>> changed = new ArrayList<>();
-    long now = host.environment().nanoTime();
-    for (RaftNode<?, ?> node : host.groups().values()) {
+    List<Replica> changed = new ArrayList<>();
+    long now = environment.nanoTime();
+    for (Replica node : openGroups.replicas()) {
       Look last = before.get(node.group());
       if (last != null
           && last.node().equals(node)
@@ -59,7 +65,7 @@ final class HostLeaderships implements LeaderBalanceAgent.Groups {
           && last.rest() == node.runtime().observer().quiescencePeriod()
           && last.led().load() == 0) {
         next.put(node.group(), new Look(node, last.rest(), last.commitIndex(), now, last.led()));
-      } else if (node.isLeader()) {
+      } else if (self.equals(node.runtime().view().leader())) {
         changed.add(node);
       }
     }
@@ -71,24 +77,22 @@ final class HostLeaderships implements LeaderBalanceAgent.Groups {
    * samples.
    */
   private void look(
-      Iterator<RaftNode<?, ?>> left,
-      Map<GroupId, Look> next,
-      Consumer<List<LeaderReport>> receiver) {
+      Iterator<Replica> left, Map<GroupId, Look> next, Consumer<List<LeaderReport>> receiver) {
     if (!left.hasNext()) {
       before = next;
       receiver.accept(next.values().stream().map(Look::led).toList());
       return;
     }
-    RaftNode<?, ?> node = left.next();
+    Replica node = left.next();
     node.runtime()
         .statusOnRaftStage(
             core -> {
               if (core.role() == NodeRole.LEADER) {
-                long now = host.environment().nanoTime();
+                long now = environment.nanoTime();
                 LeaderReport led =
                     new LeaderReport(
                         node.group(),
-                        host.node(),
+                        self,
                         core.term(),
                         load(before.get(node.group()), core, now),
                         successors(node, core));
@@ -118,10 +122,10 @@ final class HostLeaderships implements LeaderBalanceAgent.Groups {
    * Returns the voters that could take over leadership. Voters with a lower priority are excluded,
    * because they would transfer it back (protocol 29).
    */
-  private List<NodeId> successors(RaftNode<?, ?> node, CoreStatus core) {
+  private List<NodeId> successors(Replica node, CoreStatus core) {
     Membership members = core.effective();
-    Member self = members.member(host.node());
-    if (self == null
+    Member leader = members.member(self);
+    if (leader == null
         || node.runtime().adminRequests().isChangingMembers()
         || members.isJoint()
         || core.membershipIndex() > core.commitIndex()) {
@@ -132,7 +136,7 @@ final class HostLeaderships implements LeaderBalanceAgent.Groups {
       Member other = members.member(peer.to());
       if (other != null
           && other.role().votes()
-          && other.priority() >= self.priority()
+          && other.priority() >= leader.priority()
           && isWell(node, peer)) {
         successors.add(other.id());
       }
@@ -140,19 +144,18 @@ final class HostLeaderships implements LeaderBalanceAgent.Groups {
     return successors;
   }
 
-  private boolean isWell(RaftNode<?, ?> node, CoreStatus.Replication peer) {
+  private boolean isWell(Replica node, CoreStatus.Replication peer) {
     CoreStatus.Condition said = peer.condition();
     return said != null
         && !said.full()
         && !said.stateLost()
         && peer.state().equals("replicate")
-        && host.environment().nanoTime() - said.heardNanos()
-            < node.config.electionTimeout().toNanos();
+        && environment.nanoTime() - said.heardNanos() < node.electionTimeoutNanos();
   }
 
   @Override
   public void handOver(HostMessage.Move move, LongConsumer receiver) {
-    RaftNode<?, ?> node = host.groups.get(move.group());
+    Replica node = openGroups.replica(move.group());
     if (node == null) {
       receiver.accept(0);
       return;

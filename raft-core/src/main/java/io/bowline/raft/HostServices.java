@@ -8,17 +8,16 @@ import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.multigroup.HostMessageCodec;
 import io.bowline.raft.multigroup.HostMessageSender;
 import io.bowline.raft.multigroup.LeaderBalanceAgent;
+import io.bowline.raft.multigroup.OpenGroups;
 import io.bowline.raft.multigroup.RemoteGroupRequests;
 import io.bowline.raft.multigroup.ReplicaRequestGuard;
 import io.bowline.raft.runtime.HostResources;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.log.CacheBudget;
-import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,30 +28,47 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class HostServices implements HostMessageSender {
-  private static final GuardedLogger LOG = GuardedLogger.of(RaftHost.class);
+  /** Executes incoming requests to create or destroy a replica on this host. */
+  interface RequestHandler {
+    void onPlainRequest(NodeId from, HostMessage.Request request);
+
+    void onGuardedRequest(NodeId from, HostMessage.Guarded guarded);
+  }
 
   final RemoteGroupRequests errands;
   final ReplicaRequestGuard requestGuard;
-  final List<HostDirectory> directories = new CopyOnWriteArrayList<>();
 
-  private final RaftHost host;
+  private final NodeId self;
+  private final NodeEnvironment environment;
+  private final Transport transport;
+  private final GuardedLogger log;
   private final CoalescedHeartbeats rollCall;
-  private final ReplicaRequestHandler requestHandler;
+  private final RequestHandler requestHandler;
   private final HostResources sharing;
   private final @Nullable Duration quiesceAfter;
   private volatile @Nullable LeaderBalanceAgent balancing;
   private volatile boolean tellFails; // suppresses repeated warnings until a send succeeds
 
-  HostServices(RaftHost host, @Nullable Duration quiesceAfter, long cacheBytes) {
-    this.host = host;
+  HostServices(
+      NodeId self,
+      NodeEnvironment environment,
+      Transport transport,
+      GuardedLogger log,
+      @Nullable Duration quiesceAfter,
+      long cacheBytes,
+      BiFunction<ReplicaRequestGuard, HostMessageSender, RequestHandler> handlerFactory) {
+    this.self = self;
+    this.environment = environment;
+    this.transport = transport;
+    this.log = log;
     this.quiesceAfter = quiesceAfter;
-    this.rollCall = new CoalescedHeartbeats(host.environment(), this);
+    this.rollCall = new CoalescedHeartbeats(environment, this);
     this.sharing = new HostResources(rollCall, new CacheBudget(cacheBytes));
-    this.errands = new RemoteGroupRequests(host.environment(), this);
+    this.errands = new RemoteGroupRequests(environment, this);
     this.requestGuard =
         new ReplicaRequestGuard(
-            host.environment()::nanoTime, host.environment().random("request nonces").nextLong());
-    this.requestHandler = new ReplicaRequestHandler(host, directories, requestGuard, this);
+            environment::nanoTime, environment.random("request nonces").nextLong());
+    this.requestHandler = handlerFactory.apply(requestGuard, this);
   }
 
   /**
@@ -74,25 +90,24 @@ final class HostServices implements HostMessageSender {
         "balanceLeaders requires a transport that supports host messages, such as GrpcTransport");
   }
 
-  void balance() {
+  void balance(OpenGroups openGroups) {
     balancing =
-        new LeaderBalanceAgent(host.node(), host.environment(), this, new HostLeaderships(host));
+        new LeaderBalanceAgent(
+            self, environment, this, new HostLeaderships(self, environment, openGroups));
   }
 
-  /**
-   * Returns the idle time after which a group with this storage quiesces, or 0 if it never does.
-   */
-  long restAfterNanos(RaftConfig config, @Nullable StorageProvider place) {
-    if (quiesceAfter == null && !SharedLog.isShared(place)) {
+  /** Returns the idle time after which a group quiesces, or 0 if it never does. */
+  long restAfterNanos(Duration electionTimeout, boolean usesSharedLog) {
+    if (quiesceAfter == null && !usesSharedLog) {
       return 0;
     }
-    return !host.transport().supportsHostMessages()
+    return !transport.supportsHostMessages()
         ? 0
-        : (quiesceAfter == null ? config.electionTimeout() : quiesceAfter).toNanos();
+        : (quiesceAfter == null ? electionTimeout : quiesceAfter).toNanos();
   }
 
-  @Nullable HostResources sharing(RaftConfig config, @Nullable StorageProvider place) {
-    return restAfterNanos(config, place) > 0 ? sharing : null;
+  @Nullable HostResources sharing(Duration electionTimeout, boolean usesSharedLog) {
+    return restAfterNanos(electionTimeout, usesSharedLog) > 0 ? sharing : null;
   }
 
   @Override
@@ -100,16 +115,15 @@ final class HostServices implements HostMessageSender {
     Throwable failure =
         UserCodeGuard.attempt(
             () -> {
-              if (to.equals(host.node())) {
+              if (to.equals(self)) {
                 Runnable unused =
-                    host.environment()
-                        .schedule(host.environment().nanoTime(), () -> told(to, word));
+                    environment.schedule(environment.nanoTime(), () -> told(to, word));
               } else {
-                host.transport().sendHostMessage(to, HostMessageCodec.encode(word));
+                transport.sendHostMessage(to, HostMessageCodec.encode(word));
               }
             });
     if (failure != null && !tellFails) {
-      LOG.about(host.node(), null)
+      log.about(self, null)
           .warn(
               failure,
               "the transport threw while sending a host message; messages to other "
@@ -143,19 +157,14 @@ final class HostServices implements HostMessageSender {
    */
   void stop() {
     // Neither an exception nor an interrupt from the transport may keep the groups from closing.
-    Throwable failure = UserCodeGuard.attempt(host.transport()::leaving);
+    Throwable failure = UserCodeGuard.attempt(transport::leaving);
     if (failure != null) {
-      LOG.about(host.node(), null)
-          .warn(failure, "Transport.leaving threw; the host continues to close");
+      log.about(self, null).warn(failure, "Transport.leaving threw; the host continues to close");
     }
     LeaderBalanceAgent balancer = balancing;
     if (balancer != null) {
       balancer.stop();
     }
     errands.stop();
-  }
-
-  void closeDirectories() {
-    directories.forEach(HostDirectory::close);
   }
 }

@@ -16,6 +16,7 @@ import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.TransportHandler;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,14 +24,18 @@ import org.jspecify.annotations.Nullable;
  * threads; never blocks.
  */
 final class InboundRouter implements TransportHandler {
-  private final RaftHost host;
+  private final NodeId self;
+  private final Map<GroupId, RaftNode<?, ?>> groups;
+  private final HostServices services;
 
-  InboundRouter(RaftHost host) {
-    this.host = host;
+  InboundRouter(NodeId self, Map<GroupId, RaftNode<?, ?>> groups, HostServices services) {
+    this.self = self;
+    this.groups = groups;
+    this.services = services;
   }
 
   private @Nullable NodeRuntime runtime(GroupId group) {
-    RaftNode<?, ?> node = host.groups.get(group);
+    RaftNode<?, ?> node = groups.get(group);
     return node == null ? null : node.runtime();
   }
 
@@ -91,7 +96,7 @@ final class InboundRouter implements TransportHandler {
 
   @Override
   public void onHostMessage(NodeId from, Payload word) {
-    host.commons.told(from, HostMessageCodec.decode(word));
+    services.told(from, HostMessageCodec.decode(word));
   }
 
   @Override
@@ -104,7 +109,7 @@ final class InboundRouter implements TransportHandler {
       while (to < batch.size() && batch.get(to).group().equals(group)) {
         to++;
       }
-      RaftNode<?, ?> node = host.groups.get(group);
+      RaftNode<?, ?> node = groups.get(group);
       if (node == null) {
         refuse(batch.subList(from, to), group, buffer);
       } else {
@@ -129,8 +134,7 @@ final class InboundRouter implements TransportHandler {
   }
 
   private void refuse(List<ClientRequest> batch, GroupId group, ReplyBuffer buffer) {
-    Refusal none =
-        new Refusal.NotServed("node " + host.node() + " serves no group '" + group + "'");
+    Refusal none = new Refusal.NotServed("node " + self + " serves no group '" + group + "'");
     for (ClientRequest request : batch) {
       buffer.add(new ClientReply.Refused(request.id(), none, null, null));
     }

@@ -5,23 +5,27 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.Proposal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A proposal from a caller in this process. Its outcome completes a future. */
 final class LocalProposal<R> extends Proposal {
-  private final RaftNode<?, R> node;
+  private final NodeRuntime runtime;
+  private final StateMachineAdapter<?, R> adapter;
   private final CompletableFuture<Outcome<R>> outcome = new CompletableFuture<>();
 
   LocalProposal(
-      RaftNode<?, R> node,
+      NodeRuntime runtime,
+      StateMachineAdapter<?, R> adapter,
       EntryType type,
       @Nullable SessionHeader session,
       Payload payload,
       long deadlineNanos) {
     super(type, session, payload, deadlineNanos, null);
-    this.node = node;
+    this.runtime = runtime;
+    this.adapter = adapter;
   }
 
   CompletableFuture<Outcome<R>> outcome() {
@@ -31,9 +35,9 @@ final class LocalProposal<R> extends Proposal {
   @Override
   @SuppressWarnings("unchecked") // CommittedBatch.reply accepts only an R
   protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
-    node.runtime().traces().ended(this, null);
+    runtime.traces().ended(this, null);
     if (reply != null) {
-      outcome.complete(new Outcome.Committed<>(node.founding(), index, (R) reply));
+      outcome.complete(LocalOutcomes.committed(runtime, index, (R) reply));
       return;
     }
     if (encoded == null) {
@@ -41,7 +45,7 @@ final class LocalProposal<R> extends Proposal {
     }
     R decoded;
     try {
-      decoded = node.adapter().decodeReply(encoded);
+      decoded = adapter.decodeReply(encoded);
     } catch (Throwable e) { // the command was applied; only its reply is lost
       outcome.complete(
           new Outcome.Unknown<>(
@@ -51,18 +55,18 @@ final class LocalProposal<R> extends Proposal {
                   + e));
       return;
     }
-    outcome.complete(new Outcome.Committed<>(node.founding(), index, decoded));
+    outcome.complete(LocalOutcomes.committed(runtime, index, decoded));
   }
 
   @Override
   protected void refused(Refusal refusal) {
-    node.runtime().traces().ended(this, refusal);
-    outcome.complete(node.refused(refusal));
+    runtime.traces().ended(this, refusal);
+    outcome.complete(LocalOutcomes.refused(runtime, refusal));
   }
 
   @Override
   protected void unknown(String reason) {
-    node.runtime().traces().ended(this, reason);
+    runtime.traces().ended(this, reason);
     outcome.complete(new Outcome.Unknown<>(reason));
   }
 }

@@ -3,18 +3,26 @@ package io.bowline.raft;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.Query;
 import java.util.concurrent.CompletableFuture;
 
 /** A read from a caller in this process. Its outcome completes a future. */
 final class LocalQuery<C, R> extends Query {
-  private final RaftNode<C, R> node;
+  private final NodeRuntime runtime;
+  private final StateMachineAdapter<C, R> adapter;
   private final C query;
   private final CompletableFuture<Outcome<R>> outcome = new CompletableFuture<>();
 
-  LocalQuery(RaftNode<C, R> node, C query, ReadMode mode, long deadlineNanos) {
+  LocalQuery(
+      NodeRuntime runtime,
+      StateMachineAdapter<C, R> adapter,
+      C query,
+      ReadMode mode,
+      long deadlineNanos) {
     super(mode, 0, deadlineNanos, null);
-    this.node = node;
+    this.runtime = runtime;
+    this.adapter = adapter;
     this.query = query;
   }
 
@@ -25,9 +33,9 @@ final class LocalQuery<C, R> extends Query {
   @Override
   protected Answer run(long lastApplied) {
     try {
-      R answer = node.adapter().query(query);
+      R answer = adapter.query(query);
       return new Answer(
-          () -> outcome.complete(new Outcome.Committed<>(node.founding(), lastApplied, answer)), 0);
+          () -> outcome.complete(LocalOutcomes.committed(runtime, lastApplied, answer)), 0);
     } catch (Exception | Error e) {
       Refusal why = StateMachineAdapter.queryThrew(e);
       return new Answer(() -> refused(why), 0);
@@ -36,6 +44,6 @@ final class LocalQuery<C, R> extends Query {
 
   @Override
   protected void refused(Refusal refusal) {
-    outcome.complete(node.refused(refusal));
+    outcome.complete(LocalOutcomes.refused(runtime, refusal));
   }
 }

@@ -5,35 +5,41 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.Proposal;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** A local proposal that opens a session. The index of its entry becomes the session ID. */
-final class OpenSessionProposal<C, R> extends Proposal {
-  private final RaftNode<C, R> node;
-  private final SessionKey key;
-  private final CompletableFuture<Outcome<RaftSession<C, R>>> outcome = new CompletableFuture<>();
+/**
+ * A local proposal that opens a session. The index of its entry becomes the session ID.
+ *
+ * @param <S> the session object that the caller receives
+ */
+final class OpenSessionProposal<S> extends Proposal {
+  private final NodeRuntime runtime;
+  private final LongFunction<S> newSession;
+  private final CompletableFuture<Outcome<S>> outcome = new CompletableFuture<>();
 
-  OpenSessionProposal(RaftNode<C, R> node, SessionKey key, long deadlineNanos) {
+  OpenSessionProposal(
+      NodeRuntime runtime, SessionKey key, LongFunction<S> newSession, long deadlineNanos) {
     super(EntryType.SESSION_OPEN, null, key.payload(), deadlineNanos, null);
-    this.node = node;
-    this.key = key;
+    this.runtime = runtime;
+    this.newSession = newSession;
   }
 
-  CompletableFuture<Outcome<RaftSession<C, R>>> outcome() {
+  CompletableFuture<Outcome<S>> outcome() {
     return outcome;
   }
 
   @Override
   protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
-    outcome.complete(
-        new Outcome.Committed<>(node.founding(), index, new RaftSession<>(node, index, key)));
+    outcome.complete(LocalOutcomes.committed(runtime, index, newSession.apply(index)));
   }
 
   @Override
   protected void refused(Refusal refusal) {
-    outcome.complete(node.refused(refusal));
+    outcome.complete(LocalOutcomes.refused(runtime, refusal));
   }
 
   @Override

@@ -3,7 +3,10 @@ package io.bowline.raft;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.multigroup.OpenGroups;
+import io.bowline.raft.multigroup.OpenGroups.Replica;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.transport.Transport;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -30,7 +33,10 @@ final class PacedGroupOpener {
   /** Opening pauses while this many recently opened groups have no leader. */
   private static final int MOST_ELECTING = 32;
 
-  private final RaftHost host;
+  private final NodeId self;
+  private final NodeEnvironment environment;
+  private final Transport transport;
+  private final OpenGroups openGroups;
   private final Function<GroupId, CompletableFuture<String>> opening;
   private final IntConsumer progress;
   private final Map<GroupId, CompletableFuture<String>> problems = new TreeMap<>();
@@ -43,27 +49,33 @@ final class PacedGroupOpener {
 
   /** {@code opening} opens one group. Its result is an error message, or empty on success. */
   PacedGroupOpener(
-      RaftHost host,
+      NodeId self,
+      NodeEnvironment environment,
+      Transport transport,
+      OpenGroups openGroups,
       Collection<GroupId> groups,
       Function<GroupId, CompletableFuture<String>> opening,
       IntConsumer progress) {
-    this.host = host;
+    this.self = self;
+    this.environment = environment;
+    this.transport = transport;
+    this.openGroups = openGroups;
     this.opening = opening;
     this.progress = progress;
     this.unsettled =
-        new StartupElectionTracker(
-            this::hasLeader, this::reachesQuorum, host.environment().nanoTime());
+        new StartupElectionTracker(this::hasLeader, this::reachesQuorum, environment.nanoTime());
     this.waiting = new ArrayDeque<>(groups);
     groups.forEach(group -> problems.put(group, new CompletableFuture<>()));
   }
 
-  CompletableFuture<GroupsOutcome<GroupId>> begin() {
+  /** Starts opening the groups, and returns the future result of each. */
+  Map<GroupId, CompletableFuture<String>> begin() {
     tick();
-    return GroupsOutcome.of(problems, host.environment().executor(NodeEnvironment.Stage.CALLBACK));
+    return problems;
   }
 
   private synchronized void tick() {
-    long now = host.environment().nanoTime();
+    long now = environment.nanoTime();
     int electing = unsettled.electing(now);
     while (!waiting.isEmpty() && begun - ended.get() < AT_ONCE && electing < MOST_ELECTING) {
       GroupId group = waiting.remove();
@@ -73,17 +85,17 @@ final class PacedGroupOpener {
       var unused = opening.apply(group).thenAccept(problem -> end(group, problem));
     }
     if (!waiting.isEmpty()) {
-      Runnable unused = host.environment().schedule(now + LOOK_NANOS, this::tick);
+      Runnable unused = environment.schedule(now + LOOK_NANOS, this::tick);
     }
   }
 
   private boolean hasLeader(GroupId group) {
-    RaftNode<?, ?> node = host.groups.get(group);
-    return node != null && node.leader() != null;
+    Replica node = openGroups.replica(group);
+    return node != null && node.runtime().view().leader() != null;
   }
 
   private boolean reachesQuorum(GroupId group) {
-    RaftNode<?, ?> node = host.groups.get(group);
+    Replica node = openGroups.replica(group);
     if (node == null) {
       return false;
     }
@@ -93,9 +105,9 @@ final class PacedGroupOpener {
   }
 
   /** Returns whether the host is responding, even if it has not opened the group yet. */
-  private boolean answers(NodeId other, RaftNode<?, ?> asker) {
+  private boolean answers(NodeId other, Replica asker) {
     try {
-      return other.equals(host.node()) || host.transport().isAnsweredBy(other);
+      return other.equals(self) || transport.isAnsweredBy(other);
     } catch (RuntimeException | Error e) {
       asker.runtime().threw("the transport", e);
       return false;

@@ -131,7 +131,7 @@ public final class RaftAdmin {
    * @return an object that sends its requests from this node's host
    */
   public GroupAdmin groups() {
-    return new GroupAdmin(node.host, timeout);
+    return node.groupAdmin(timeout);
   }
 
   /**

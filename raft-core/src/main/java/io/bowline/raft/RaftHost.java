@@ -21,9 +21,11 @@ import io.bowline.raft.transport.Transport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,6 +48,7 @@ public final class RaftHost implements AutoCloseable {
   final GroupRegistry nodes;
   final Map<GroupId, RaftNode<?, ?>> groups;
   final HostServices commons;
+  final List<HostDirectory> directories = new CopyOnWriteArrayList<>();
 
   private RaftHost(
       ClusterId cluster,
@@ -63,7 +66,15 @@ public final class RaftHost implements AutoCloseable {
     this.maxMessageBytes = given.maxMessageBytes;
     this.nodes = new GroupRegistry(node);
     this.groups = nodes.open;
-    this.commons = new HostServices(this, given.quiesceAfter, given.cacheBytes);
+    this.commons =
+        new HostServices(
+            node,
+            environment,
+            transport,
+            GuardedLogger.of(RaftHost.class),
+            given.quiesceAfter,
+            given.cacheBytes,
+            (guard, sender) -> new ReplicaRequestHandler(node, nodes, directories, guard, sender));
   }
 
   /**
@@ -205,7 +216,7 @@ public final class RaftHost implements AutoCloseable {
    */
   public boolean close(Duration patience) {
     commons.stop();
-    boolean all = nodes.close(patience, commons::closeDirectories);
+    boolean all = nodes.close(patience, () -> directories.forEach(HostDirectory::close));
     try {
       transport.close();
     } finally {
@@ -435,7 +446,7 @@ public final class RaftHost implements AutoCloseable {
       try {
         carrier.start(
             new LocalNode(ofCluster, self, Membership.FEATURE_LEVEL, maxMessageBytes),
-            new InboundRouter(host));
+            new InboundRouter(self, host.groups, host.commons));
       } catch (IOException e) {
         if (owns) {
           world.close();
@@ -443,7 +454,7 @@ public final class RaftHost implements AutoCloseable {
         throw new RaftException("the transport did not start: " + e.getMessage(), e);
       }
       if (balances) {
-        host.commons.balance();
+        host.commons.balance(host.nodes);
       }
       return host;
     }

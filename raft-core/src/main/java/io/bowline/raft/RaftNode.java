@@ -4,7 +4,6 @@ import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.EntryType;
-import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
@@ -15,6 +14,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.multigroup.OpenGroups.Replica;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.request.ReplyBuffer;
@@ -43,9 +43,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
   private static final GuardedLogger LOG = GuardedLogger.of(RaftNode.class);
   static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
-  final RaftHost host;
+  private final RaftHost host;
   private final GroupId group;
-  final RaftConfig config;
+  private final RaftConfig config;
   private final NodeRuntime runtime;
   private final StateMachineAdapter<C, R> adapter;
   private final String place;
@@ -101,7 +101,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
     try {
       bytes = adapter.encodeCommand(command);
     } catch (Exception | Error thrown) {
-      return CompletableFuture.completedFuture(refused(StateMachineAdapter.encodeThrew(thrown)));
+      return CompletableFuture.completedFuture(
+          LocalOutcomes.refused(runtime, StateMachineAdapter.encodeThrew(thrown)));
     } finally {
       UserCodeGuard.clean(interrupted); // clear any interrupt that the codec set
     }
@@ -111,17 +112,12 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return then.apply(bytes);
   }
 
-  /** Counts the refusal of a local request and returns its outcome. */
-  <T> Outcome<T> refused(Refusal refusal) {
-    runtime.refusals().count(refusal);
-    return new Outcome.NotCommitted<>(refusal, leader());
-  }
-
   CompletableFuture<Outcome<R>> propose(
       EntryType type, @Nullable SessionHeader session, byte[] payload) {
     StackSpaceProbe.require();
     Payload bytes = Payload.of(payload);
-    LocalProposal<R> proposal = new LocalProposal<>(this, type, session, bytes, deadline());
+    LocalProposal<R> proposal =
+        new LocalProposal<>(runtime, adapter, type, session, bytes, deadline());
     runtime.traces().submitted(proposal, proposal.outcome());
     Refusal refusal = adapter.undecodable(bytes);
     if (refusal == null) {
@@ -157,7 +153,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   public CompletableFuture<Outcome<R>> read(C query, ReadMode mode) {
     Objects.requireNonNull(mode, "mode");
     StackSpaceProbe.require();
-    LocalQuery<C, R> read = new LocalQuery<>(this, query, mode, deadline());
+    LocalQuery<C, R> read = new LocalQuery<>(runtime, adapter, query, mode, deadline());
     Refusal refusal = runtime.read(List.of(read), false);
     if (refusal != null) {
       read.refused(refusal);
@@ -178,7 +174,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    */
   public CompletableFuture<Outcome<Long>> watch(long index, Reach reach) {
     StackSpaceProbe.require();
-    LocalWatch watch = new LocalWatch(this, index, Objects.requireNonNull(reach), deadline());
+    LocalWatch watch = new LocalWatch(runtime, index, Objects.requireNonNull(reach), deadline());
     Refusal refusal =
         index < 0
             ? new Refusal.Invalid("index=" + index + " is negative. Use the index of an outcome")
@@ -197,7 +193,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
    */
   public CompletableFuture<Outcome<RaftSession<C, R>>> openSession() {
     StackSpaceProbe.require();
-    OpenSessionProposal<C, R> opening = new OpenSessionProposal<>(this, drawKey(), deadline());
+    SessionKey key = drawKey();
+    OpenSessionProposal<RaftSession<C, R>> opening =
+        new OpenSessionProposal<>(runtime, key, id -> new RaftSession<>(this, id, key), deadline());
     Refusal refusal = runtime.propose(List.of(opening), false);
     if (refusal != null) {
       opening.refused(refusal);
@@ -244,20 +242,21 @@ public final class RaftNode<C, R> implements AutoCloseable {
    * afterwards.
    */
   void requests(List<ClientRequest> batch, Greetings greetings, ReplyBuffer replies) {
-    new ClientRequestBatch<>(this, adapter, config, host.environment().nanoTime(), replies)
+    new ClientRequestBatch<>(
+            group, runtime, adapter, config, host.environment().nanoTime(), replies)
         .take(batch, greetings);
-  }
-
-  FoundingId founding() {
-    return Objects.requireNonNull(runtime.foundingId());
   }
 
   NodeRuntime runtime() {
     return runtime;
   }
 
-  StateMachineAdapter<C, R> adapter() {
-    return adapter;
+  Replica replica() {
+    return new Replica(group, runtime, config.electionTimeout().toNanos());
+  }
+
+  GroupAdmin groupAdmin(Duration within) {
+    return new GroupAdmin(host.commons.errands, host.environment(), within);
   }
 
   /**

@@ -5,6 +5,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.multigroup.HostMessageSender;
+import io.bowline.raft.multigroup.OpenGroups;
 import io.bowline.raft.multigroup.RemoteGroupRequests;
 import io.bowline.raft.multigroup.ReplicaRequestGuard;
 import io.bowline.raft.multigroup.ReplicaRequestGuard.Verdict;
@@ -21,39 +22,44 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe, and does no I/O on the caller's thread. Checking a request and starting its work
  * are one atomic step. Answers are sent outside the lock, because the transport is user code.
  */
-final class ReplicaRequestHandler {
+final class ReplicaRequestHandler implements HostServices.RequestHandler {
   private static final int MAX_PROBLEM_LENGTH = 2_000;
 
-  private final RaftHost host;
+  private final NodeId self;
+  private final OpenGroups openGroups;
   private final List<HostDirectory> directories;
   private final ReplicaRequestGuard guard;
   private final HostMessageSender line;
 
   ReplicaRequestHandler(
-      RaftHost host,
+      NodeId self,
+      OpenGroups openGroups,
       List<HostDirectory> directories,
       ReplicaRequestGuard guard,
       HostMessageSender line) {
-    this.host = host;
+    this.self = self;
+    this.openGroups = openGroups;
     this.directories = directories;
     this.guard = guard;
     this.line = line;
   }
 
   /** Handles a request from an older release, which carries nothing that could show it is stale. */
-  void onPlainRequest(NodeId from, HostMessage.Request request) {
+  @Override
+  public void onPlainRequest(NodeId from, HostMessage.Request request) {
     if (!RemoteGroupRequests.isCompatibilityCopy(request)) {
       handle(from, request, null);
     }
   }
 
-  void onGuardedRequest(NodeId from, HostMessage.Guarded guarded) {
+  @Override
+  public void onGuardedRequest(NodeId from, HostMessage.Guarded guarded) {
     handle(from, guarded.request(), guarded);
   }
 
   private void handle(
       NodeId from, HostMessage.Request request, HostMessage.@Nullable Guarded guarded) {
-    if (from.equals(host.node()) || host.nodes.hosts().contains(from)) {
+    if (from.equals(self) || openGroups.peerHosts().contains(from)) {
       CompletableFuture<HostMessage> reply = start(request, guarded);
       if (reply != null) {
         var unused = reply.thenAccept(message -> line.tell(from, message));

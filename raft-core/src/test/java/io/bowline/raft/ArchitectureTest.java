@@ -85,9 +85,11 @@ class ArchitectureTest {
       mayUse(
           RAFT + ".multigroup",
           RAFT + ".core",
+          RAFT + ".disk",
           RAFT + ".logging",
           RAFT + ".model",
           RAFT + ".runtime..",
+          RAFT + ".storage",
           RAFT + ".transport");
 
   @ArchTest

@@ -154,7 +154,7 @@ class ClientRequestBatchTest {
     Client client = new Client();
     SessionHeader any = new SessionHeader(1, new SessionKey(1, 2), 1, 1);
 
-    new InboundRouter(host)
+    new InboundRouter(host.node(), host.groups, host.commons)
         .requests(
             List.of(
                 new ClientRequest.Greet(1, GROUP, TIMEOUT, null),
@@ -274,7 +274,7 @@ class ClientRequestBatchTest {
     volatile @Nullable Error thrown;
 
     void ask(ClientRequest... requests) {
-      new InboundRouter(host).requests(List.of(requests), this);
+      new InboundRouter(host.node(), host.groups, host.commons).requests(List.of(requests), this);
     }
 
     ClientReply answer(long id) throws InterruptedException {

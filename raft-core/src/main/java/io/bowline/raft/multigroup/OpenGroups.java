@@ -1,0 +1,23 @@
+package io.bowline.raft.multigroup;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.NodeRuntime;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** A live, thread-safe view of the groups that are open on a host. */
+public interface OpenGroups {
+  /** A running replica. Reopening its group creates a new runtime, and so an unequal value. */
+  record Replica(GroupId group, NodeRuntime runtime, long electionTimeoutNanos) {}
+
+  /** Returns the group's replica, or null if the group is not open. */
+  @Nullable Replica replica(GroupId group);
+
+  /** Returns all open replicas, sorted by group ID so that simulations are deterministic. */
+  List<Replica> replicas();
+
+  /** Returns the other hosts that share at least one group with this host. */
+  Set<NodeId> peerHosts();
+}
