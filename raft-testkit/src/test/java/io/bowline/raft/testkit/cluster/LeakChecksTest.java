@@ -68,7 +68,7 @@ class LeakChecksTest {
 
     ended.add(List.of());
 
-    assertThat(leak()).contains("ReadTracker.confirmed has 41 elements, and 40 have a reason");
+    assertThat(leak()).contains("ReadTracker.confirmed has 41 elements, above the limit of 40");
     assertSeen("LEAK", () -> rest.check(ALL));
   }
 
@@ -76,7 +76,7 @@ class LeakChecksTest {
   void bytesThatAreNotGivenBackAreFound() throws ReflectiveOperationException {
     ((AtomicLong) inside("runtime", "mailbox", "messageBytes")).addAndGet(1);
 
-    assertThat(leak()).contains("Mailbox.messageBytes has 1 that wait");
+    assertThat(leak()).contains("Mailbox.messageBytes has 1 pending items");
   }
 
   @Test
