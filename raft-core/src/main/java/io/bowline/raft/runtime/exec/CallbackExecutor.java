@@ -25,7 +25,10 @@ final class CallbackExecutor extends Actor implements Executor {
   private final NodeEnvironment environment;
   private final UserCodeGuard foreign;
   private final ConcurrentLinkedDeque<Runnable> waiting = new ConcurrentLinkedDeque<>();
+
+  /** The number of callbacks started so far. The watchdog uses it to detect progress. */
   private final AtomicLong begun = new AtomicLong();
+
   private final AtomicBoolean watched = new AtomicBoolean();
   private volatile long seen;
 
