@@ -118,7 +118,7 @@ class RecoveredProcessesTest {
     await()
         .atMost(PATIENCE)
         .until(
-            () -> Files.readString(cluster.log(number)).contains("with bootstrap ID " + founding));
+            () -> Files.readString(cluster.log(number)).contains("has bootstrap ID " + founding));
     assertThatThrownBy(() -> Operator.wish(cluster, add(cluster, number) + " --within=3", PATIENCE))
         .hasMessageContaining("NOT_REACHED");
     cluster.process(number).kill();
