@@ -6,29 +6,40 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.GroupLink;
 import java.util.List;
 
-/** Something that a founder wants done, in this order, before its next input. */
+/**
+ * An action that {@link BootstrapProtocol} requests from the runtime. The runtime starts the
+ * actions in list order, before it passes the next input.
+ */
 public sealed interface BootstrapEffect {
   /**
-   * Make it durable in the identity file, then say {@link BootstrapProtocol#written}. Until then
-   * nothing else is decided, and what is said of this directory stays as it was.
+   * Persists the next bootstrap state in the identity file, then calls {@link
+   * BootstrapProtocol#written}. Until then the protocol requests no other write, and handshakes
+   * report the previous state.
    */
   record Write(Founding next) implements BootstrapEffect {}
 
-  /** Say hello there, with that number and {@link BootstrapProtocol#state}. */
+  /**
+   * Sends a handshake hello on the link, with the given number and {@link BootstrapProtocol#state}.
+   */
   record Greet(GroupLink link, long number) implements BootstrapEffect {}
 
-  /** Refuse the group on that stream, with a reason that names both sides and the way out. */
+  /** Rejects the group on the link. The reason names both nodes and the remedy. */
   record Refuse(GroupLink link, String reason) implements BootstrapEffect {}
 
-  /** The group was founded without this directory (identity 7): to be logged loudly, once. */
+  /**
+   * Logs, once, that this replica is excluded because the group was bootstrapped without it
+   * (identity 7).
+   */
   record StayOut(String reason) implements BootstrapEffect {}
 
-  /** Two directories of one id are connected (identity 8): to be logged, with both addresses. */
+  /**
+   * Logs that two replicas with the same node ID are connected, with their addresses (identity 8).
+   */
   record Twins(NodeId id, List<String> addresses) implements BootstrapEffect {}
 
-  /** Say {@link BootstrapProtocol#time} then; takes the place of an earlier one. */
+  /** Calls {@link BootstrapProtocol#time} at the deadline. Replaces any earlier timer. */
   record WakeAt(long deadlineNanos) implements BootstrapEffect {}
 
-  /** This directory is complete under that record, durably: the core may be made. */
+  /** Reports that the final bootstrap record is durable, so the Raft core may start. */
   record Completed(Membership record) implements BootstrapEffect {}
 }

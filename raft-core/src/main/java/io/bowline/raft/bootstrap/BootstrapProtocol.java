@@ -15,9 +15,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part that one directory takes in the founding of its group (identity 1 to 10). Words of peers
- * go in, things to do come out, one write at a time. When it is complete it still tells who is of
- * another founding. Open for extension in this package only: a test takes rules out.
+ * One replica's side of the protocol by which the initial members agree on the group's first
+ * membership, the <em>bootstrap record</em> (identity 1 to 10). Inputs are handshake messages and
+ * completed writes; outputs are {@link BootstrapEffect}s.
+ *
+ * <p>A replica starts {@code FRESH}. The first member of the initial list collects every member's
+ * incarnation into a record. Each member persists that record ({@code WRITTEN}), and becomes {@code
+ * COMPLETE} once all others report the same one. A {@code JOINING} replica skips these steps and
+ * adopts the record of the group that adds it. After completion, this class still rejects peers
+ * with a different record.
+ *
+ * <p>At most one write is pending at a time. Not thread-safe. The class is not final so that tests
+ * can disable single rules.
  */
 public class BootstrapProtocol {
   private final NodeId self;
@@ -29,7 +38,7 @@ public class BootstrapProtocol {
   private DirectoryState state;
   private @Nullable Founding writing;
 
-  /** Of a member whose membership names this directory: what it joins by (identity 16). */
+  /** The bootstrap state to adopt from the group that added this replica, or null (identity 16). */
   private @Nullable Founding joinedBy;
 
   private @Nullable String staysOut;
@@ -38,11 +47,12 @@ public class BootstrapProtocol {
   private long nowNanos;
 
   /**
-   * Of one start of a directory.
+   * Creates the protocol state when a replica starts.
    *
-   * @param state what it says of itself, its stored founding included
-   * @param list what it was bootstrapped with; of a directory that has joined, its founding record
-   * @param listensFirst whether a single member makes sure first that its group is nowhere else
+   * @param state the replica's handshake state, including its stored bootstrap state
+   * @param list the initial member list, or the bootstrap record if the replica joined later
+   * @param listensFirst whether a single initial member waits two election timeouts, in case its
+   *     group already exists on other nodes
    */
   public BootstrapProtocol(
       NodeId self,
@@ -53,7 +63,7 @@ public class BootstrapProtocol {
       long electionTimeoutNanos) {
     if (list.member(self) == null || list.listHash() != state.listHash()) {
       throw new IllegalArgumentException(
-          "the list of " + self + " is not what its directory says of itself: " + list);
+          "the initial member list of " + self + " does not match its stored identity: " + list);
     }
     this.self = self;
     this.state = state;
@@ -64,34 +74,39 @@ public class BootstrapProtocol {
     this.connected = new ConnectedReplicas(self, state.incarnation());
   }
 
-  /** What is to be said of this directory in each hello and answer: what is durable, no more. */
+  /** Returns the state to report in handshakes. It includes only durable changes. */
   public DirectoryState state() {
     return state;
   }
 
-  /** Whether it is complete, durably. */
+  /** Returns whether bootstrap is complete and that fact is durable. */
   public boolean isComplete() {
     return state.founding().isComplete();
   }
 
-  /** Whether a member has named it that founded nothing (identity 16). */
+  /** Returns whether an existing group has added this replica since it started (identity 16). */
   public boolean hasJoined() {
     return joinedBy != null;
   }
 
-  /** A number for a hello of the runtime's own, as on streams for entries. */
+  /**
+   * Allocates a hello number. The runtime also uses it for its own hellos, such as on entry
+   * streams.
+   */
   public long nextNumber() {
     return ++lastNumber;
   }
 
-  /** Whether messages may pass, as far as the founding is concerned. */
+  /**
+   * Returns whether Raft messages may flow: both replicas must be complete, with the same record.
+   */
   public boolean passes(DirectoryState theirs) {
     return isComplete()
         && theirs.founding().isComplete()
         && BootstrapRecords.same(theirs.founding().record(), state.founding().record());
   }
 
-  /** The first input: what can be done without anybody. */
+  /** Starts the protocol. Must be the first input. */
   public List<BootstrapEffect> start() {
     List<BootstrapEffect> acts = new ArrayList<>();
     if (isSingle() && !isComplete() && nowNanos - listenUntilNanos < 0) {
@@ -101,7 +116,7 @@ public class BootstrapProtocol {
     return acts;
   }
 
-  /** A control stream that this host has dialled may carry the group, or may be asked again. */
+  /** Handles an outbound control stream that has become ready for a handshake, or for a retry. */
   public List<BootstrapEffect> linkOpened(GroupLink link) {
     PeerBootstrapState peer = peers.computeIfAbsent(link.peer(), id -> new PeerBootstrapState());
     peer.link = link;
@@ -114,7 +129,7 @@ public class BootstrapProtocol {
     return acts;
   }
 
-  /** A stream is gone, or carries the group no more. */
+  /** Handles a stream that has closed or no longer carries this group. */
   public List<BootstrapEffect> linkClosed(GroupLink link) {
     connected.closed(link);
     PeerBootstrapState peer = view(link.peer());
@@ -128,22 +143,26 @@ public class BootstrapProtocol {
     return acts;
   }
 
-  /** A hello came, on any stream: what it says counts only once it is asked (identity 5). */
+  /**
+   * Handles a peer's hello on any stream. A hello may be stale, so it cannot advance the bootstrap;
+   * a changed state only prompts a new hello to that peer (identity 5).
+   */
   public List<BootstrapEffect> heard(GroupLink link, DirectoryState theirs) {
     List<BootstrapEffect> acts = new ArrayList<>();
     PeerBootstrapState peer = view(link.peer());
     boolean isNews = !theirs.equals(peer.known);
     judge(link, peer, theirs, acts);
     if (isNews && !isComplete()) {
-      greet(peer, acts); // what it answered, or will answer to an older hello, may be out of date
+      greet(peer, acts); // replies to earlier hellos may now be stale
     }
     decide(acts);
     return acts;
   }
 
   /**
-   * A member said that its membership in force names this directory, of which its founding knew
-   * nothing (identity 16). That this was so once is never out of date, so nobody has to be asked.
+   * Handles a peer's report that its effective membership includes this replica. A replica that is
+   * not in the bootstrap record joins this way. The report needs no confirmation, because having
+   * been added never becomes false (identity 16).
    */
   public List<BootstrapEffect> named(DirectoryState theirs) {
     List<BootstrapEffect> acts = new ArrayList<>();
@@ -157,7 +176,7 @@ public class BootstrapProtocol {
     return acts;
   }
 
-  /** An answer came to a hello of that number. */
+  /** Handles a peer's reply to the hello with the given number. */
   public List<BootstrapEffect> answered(GroupLink link, long number, DirectoryState theirs) {
     List<BootstrapEffect> acts = new ArrayList<>();
     PeerBootstrapState peer = view(link.peer());
@@ -168,11 +187,11 @@ public class BootstrapProtocol {
     return acts;
   }
 
-  /** What {@link BootstrapEffect.Write} asked for is durable. */
+  /** Handles the completion of the pending {@link BootstrapEffect.Write}. */
   public List<BootstrapEffect> written() {
     Founding durable = writing;
     if (durable == null) {
-      throw new IllegalStateException("nothing is being written");
+      throw new IllegalStateException("no bootstrap write is pending");
     }
     writing = null;
     state =
@@ -187,7 +206,7 @@ public class BootstrapProtocol {
     List<BootstrapEffect> acts = new ArrayList<>();
     if (durable.isComplete() && durable.record() != null) {
       acts.add(new BootstrapEffect.Completed(durable.record()));
-    } else if (staysOut != null) { // heard of while the write was on its way
+    } else if (staysOut != null) { // excluded while the write was pending
       acts.add(new BootstrapEffect.StayOut(staysOut));
     }
     greetAll(acts);
@@ -195,7 +214,7 @@ public class BootstrapProtocol {
     return acts;
   }
 
-  /** What a single member waits for (identity 10). */
+  /** Advances the clock, which may end a single initial member's wait for peers (identity 10). */
   public List<BootstrapEffect> time(long now) {
     nowNanos = now;
     List<BootstrapEffect> acts = new ArrayList<>();
@@ -203,16 +222,16 @@ public class BootstrapProtocol {
     return acts;
   }
 
-  /** For operators: how far it is, and for whom it waits. */
+  /** Returns the bootstrap progress of this replica and its peers, for operators. */
   public FoundingStatus status() {
     Stream<NodeId> others = list.members().stream().map(Member::id).filter(id -> !id.equals(self));
     return new BootstrapStatusReporter(state.founding(), connected, twin)
         .of(others, this::view, staysOut);
   }
 
-  // Rules 7 to 9: presence and refusals
+  // ---- peer validation (identity 7 to 9)
 
-  /** Notes which directory is there; returns whether an answer of it may be held. */
+  /** Records and validates a peer's state. Returns whether the state may count toward bootstrap. */
   private boolean judge(
       GroupLink link, PeerBootstrapState peer, DirectoryState theirs, List<BootstrapEffect> acts) {
     peer.known = theirs;
@@ -239,7 +258,7 @@ public class BootstrapProtocol {
       return false;
     }
     if (isJoining() || theirs.founding().state() == Founding.State.JOINING) {
-      return false; // neither founds anything with the other
+      return false; // a joining replica takes no part in bootstrap
     }
     boolean isOfRecord = theirs.founding().isComplete();
     long otherHash = isOfRecord && record != null ? record.listHash() : theirs.listHash();
@@ -261,7 +280,7 @@ public class BootstrapProtocol {
     twin = found;
   }
 
-  // Rules 2 to 5 and 10: what is written
+  // ---- state transitions (identity 2 to 5 and 10)
 
   private void decide(List<BootstrapEffect> acts) {
     if (writing != null || isComplete() || twin != null) {
@@ -283,7 +302,8 @@ public class BootstrapProtocol {
     }
     for (PeerBootstrapState peer : peers.values()) {
       DirectoryState answer = peer.answer;
-      if (answer != null && answer.founding().isComplete()) { // held only if it names me
+      // kept only if its record includes this replica
+      if (answer != null && answer.founding().isComplete()) {
         return answer.founding();
       }
     }
@@ -301,7 +321,10 @@ public class BootstrapProtocol {
     return isSingle() ? Founding.complete(record) : Founding.written(record);
   }
 
-  /** The barrier before the first vote (identity 4). */
+  /**
+   * Returns whether every other member has persisted the record. A majority is not enough: one of
+   * its members could lose its disk and bootstrap a second group with the rest (identity 4).
+   */
   boolean allHaveWritten(Membership record) {
     for (Member member : record.members()) {
       if (!member.id().equals(self)) {
@@ -316,17 +339,20 @@ public class BootstrapProtocol {
     return true;
   }
 
-  /** Whether it answers the newest hello to this peer (identity 5). */
+  /** Returns whether a reply answers the latest hello. Older replies may be stale (identity 5). */
   boolean counts(PeerBootstrapState peer, GroupLink link, long number) {
     return link.equals(peer.link) && number == peer.number;
   }
 
-  /** The first member's own, or what it has said: nobody else makes records (identity 2, 3). */
+  /**
+   * Returns the record to persist, or null if there is none yet. Only the first member creates
+   * records, so that no two compete; the others adopt its record (identity 2, 3).
+   */
   @Nullable Membership proposed(NodeId first) {
     return first.equals(self) ? made() : taken(first);
   }
 
-  /** The record of just those that have answered, if all have (identity 2). */
+  /** Builds a record from the members' replies, or returns null if one is missing (identity 2). */
   final @Nullable Membership made() {
     List<Member> members = new ArrayList<>();
     int level = state.featureLevel();
@@ -343,7 +369,10 @@ public class BootstrapProtocol {
     return new Membership(members, list.settings().withLevels(level, application));
   }
 
-  /** The record in the first one's answer, if it is of this list and names me (identity 3). */
+  /**
+   * Returns the first member's record if it matches the initial list and includes this replica,
+   * otherwise null (identity 3).
+   */
   final @Nullable Membership taken(NodeId first) {
     DirectoryState answer = view(first).answer;
     Membership record = answer == null ? null : answer.founding().record();
@@ -368,9 +397,9 @@ public class BootstrapProtocol {
     return state.founding().state() == Founding.State.JOINING;
   }
 
-  // Hellos
+  // ---- handshakes
 
-  /** Older answers count no more: each is asked again for (identity 5). */
+  /** Sends every peer a new hello, which invalidates all earlier replies (identity 5). */
   private void greetAll(List<BootstrapEffect> acts) {
     for (PeerBootstrapState peer : peers.values()) {
       greet(peer, acts);
@@ -385,7 +414,9 @@ public class BootstrapProtocol {
     }
   }
 
-  /** Of strangers nothing is kept, for they may come under any number of names. */
+  /**
+   * Returns a peer's state. An unknown node gets a temporary object, which keeps the map bounded.
+   */
   private PeerBootstrapState view(NodeId id) {
     PeerBootstrapState known = peers.get(id);
     if (known == null) {

@@ -7,21 +7,21 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Comparisons of founding records. */
+/** Compares bootstrap records. */
 final class BootstrapRecords {
   private BootstrapRecords() {}
 
-  /** Whether it is this very record: both are there and have one founding id. */
+  /** Returns whether both records exist and are equal, and so have the same bootstrap ID. */
   static boolean same(@Nullable Membership one, @Nullable Membership other) {
     return one != null && one.equals(other);
   }
 
-  /** Whether every member's directory is named. */
+  /** Returns whether the record has an incarnation for every member. */
   static boolean namesAll(Membership record) {
     return record.members().stream().allMatch(m -> m.incarnation() != null);
   }
 
-  /** Whether two records of one list name the same directories, whatever else they say. */
+  /** Returns whether two records list the same node IDs and incarnations, ignoring other fields. */
   static boolean sameDirectories(Membership one, Membership other) {
     List<Member> ours = one.members();
     List<Member> theirs = other.members();

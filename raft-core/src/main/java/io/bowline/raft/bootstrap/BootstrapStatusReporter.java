@@ -8,20 +8,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells an operator how far a founding is, and where each other member stands.
+ * Builds the operator's view of bootstrap progress, for this replica and each other member.
  *
- * @param own this directory's founding
- * @param twin the id of which two directories are connected; null if there is none
+ * @param own this replica's bootstrap state
+ * @param twin a node ID that two connected replicas share, or null
  */
 record BootstrapStatusReporter(Founding own, ConnectedReplicas connected, @Nullable NodeId twin) {
-  /** {@code staysOut} says why this directory takes no part; null if it does. */
+  /** Builds the status. The last argument is the reason why this replica is excluded, or null. */
   FoundingStatus of(
       Stream<NodeId> others,
       Function<NodeId, PeerBootstrapState> views,
       @Nullable String staysOut) {
     String stopped = staysOut;
     if (stopped == null && twin != null) {
-      stopped = "two directories of " + twin + ": " + connected.addresses(twin);
+      stopped = "two replicas use node ID " + twin + ": " + connected.addresses(twin);
     }
     return new FoundingStatus(
         own.state(), own.id(), others.map(id -> standing(id, views.apply(id))).toList(), stopped);

@@ -12,7 +12,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Which directories are connected, by the streams on which each has spoken (identity 8). */
+/**
+ * Tracks the replica at the other end of each stream, to detect duplicate node IDs (identity 8).
+ */
 final class ConnectedReplicas {
   private final NodeId self;
   private final Incarnation own;
@@ -35,7 +37,7 @@ final class ConnectedReplicas {
     return spoken.keySet().stream().anyMatch(link -> link.peer().equals(id));
   }
 
-  /** The least id of which two directories are there, this one included. */
+  /** Returns the lowest node ID that two replicas share, counting this one, or null. */
   @Nullable NodeId twin() {
     Map<NodeId, Incarnation> seen = new TreeMap<>();
     seen.put(self, own);
@@ -52,7 +54,9 @@ final class ConnectedReplicas {
     return least;
   }
 
-  /** Where those of that id say that they listen, and where they are connected from. */
+  /**
+   * Describes each replica with this ID: its advertised address, remote address and incarnation.
+   */
   List<String> addresses(NodeId id) {
     Set<String> addresses = new LinkedHashSet<>();
     for (Map.Entry<GroupLink, DirectoryState> each : spoken.entrySet()) {

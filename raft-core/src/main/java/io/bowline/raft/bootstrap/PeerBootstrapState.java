@@ -4,20 +4,20 @@ import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 import org.jspecify.annotations.Nullable;
 
-/** One other node, as far as a founder knows it. */
+/** The state that {@link BootstrapProtocol} keeps for one peer. */
 final class PeerBootstrapState {
-  /** The newest control stream that this host has dialled to it. */
+  /** The latest outbound control stream to the peer, or null if it has closed. */
   @Nullable GroupLink link;
 
-  /** Of the newest hello to it. */
+  /** The number of the latest hello sent to the peer. */
   long number;
 
-  /** The answer to that very hello: all that counts (identity 5). */
+  /** The reply to the latest hello. No other message can advance the bootstrap (identity 5). */
   @Nullable DirectoryState answer;
 
-  /** What it said last, by hello or answer; good for a status and as a reason to ask again. */
+  /** The state in the peer's last hello or reply. Used only for status and to detect changes. */
   @Nullable DirectoryState known;
 
-  /** Whether {@link #known} is of another list than ours, both not complete. */
+  /** Whether the peer was rejected for having a different initial member list. */
   boolean hasOtherList;
 }

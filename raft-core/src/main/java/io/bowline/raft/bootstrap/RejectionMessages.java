@@ -6,48 +6,46 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 
-/**
- * The reasons why a node is refused or stays out, as text: they name both sides and the way out.
- */
+/** Messages that explain why bootstrap rejected a peer or excluded this replica. */
 final class RejectionMessages {
-  private static final String WAYS_OUT = "; ways out: docs/operations/founding.md";
+  private static final String WAYS_OUT = "; see docs/operations/founding.md";
 
   private RejectionMessages() {}
 
-  /** identity 7, between two directories that are complete, or were so before they were renewed. */
+  /** Describes two replicas that have different bootstrap IDs (identity 7). */
   static String anotherFounding(
       NodeId self, DirectoryState mine, NodeId peer, DirectoryState theirs) {
     return self
-        + " is of founding "
+        + " with bootstrap ID "
         + mine.founding().id()
-        + ", "
+        + " rejects "
         + peer
-        + " of founding "
+        + " with bootstrap ID "
         + theirs.founding().id()
-        + ": the two were founded apart and never mix"
+        + ": they were bootstrapped separately and cannot form one group"
         + WAYS_OUT;
   }
 
-  /** identity 7, of a directory that is not complete. */
+  /** Describes an incomplete replica that is missing from a peer's final record (identity 7). */
   static String foundedWithout(
       NodeId self, DirectoryState mine, GroupLink link, DirectoryState theirs) {
     return self
-        + " with directory "
+        + " with incarnation "
         + mine.incarnation()
-        + " stays out: "
+        + " stays out of the group: "
         + link.peer()
         + " at "
         + theirs.address()
-        + " is of founding "
+        + " completed bootstrap "
         + theirs.founding().id()
-        + ", which does not name this directory; it serves nothing until it is added"
+        + " without this replica, which serves no requests until it is added"
         + WAYS_OUT;
   }
 
-  /** identity 9. */
+  /** Describes a peer whose initial member list or settings differ (identity 9). */
   static String otherList(NodeId self, Membership mine, NodeId peer, long theirHash) {
     return peer
-        + " was given another initial list or other settings (hash "
+        + " has a different initial member list or settings (hash "
         + hex(theirHash)
         + ") than "
         + self

@@ -1,8 +1,9 @@
 /**
- * The founding of a group as a function: what other directories say goes in, what to write and whom
- * to greet comes out (identity 1 to 10). Uses {@code model} and the words of {@code transport}: no
- * I/O, no thread, no clock, no logger. Not thread-safe: one thread for each founder. Begin with
- * {@code Founder}.
+ * The protocol by which a group's initial members agree on its first membership. Start with {@code
+ * BootstrapProtocol}. Citations such as "identity 4" refer to docs/design/identity.md.
+ *
+ * <p>This package only makes decisions: it has no I/O, threads, clock or logger. It depends on
+ * {@code model} and on the handshake types in {@code transport}. Its classes are not thread-safe.
  */
 @NullMarked
 package io.bowline.raft.bootstrap;

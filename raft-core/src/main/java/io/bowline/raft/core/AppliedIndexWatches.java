@@ -10,14 +10,15 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Callers that wait at a leader until an index is applied on the voters, which say so with each
- * answer to a heartbeat. Each goes by the membership that was in force at its call.
+ * Tracks callers that wait on the leader until a majority of voters, or all of them, have applied
+ * an index. Followers report their applied index in heartbeat replies. Each watch uses the
+ * membership that was effective when it was registered.
  */
 final class AppliedIndexWatches {
 
   private record Waiting(long ticket, long index, long deadline) {}
 
-  /** Those that wait for the same voters, the lowest index first. */
+  /** Watches that share a membership and a {@link Reach}, ordered by index. */
   private final class Kind {
     final Reach reach;
     final long membershipIndex = state.members.effectiveIndex();
@@ -76,7 +77,7 @@ final class AppliedIndexWatches {
     return kinds.isEmpty();
   }
 
-  /** Somebody may have applied more. */
+  /** Completes the watches whose index enough voters have applied. */
   void look() {
     for (int i = kinds.size() - 1; i >= 0; i--) {
       Kind kind = kinds.get(i);
@@ -90,7 +91,10 @@ final class AppliedIndexWatches {
     }
   }
 
-  /** With each heartbeat: whose time may be over before the next look hears how far it is. */
+  /**
+   * Fails the watches that could expire before the next heartbeat's check. Failing slightly early
+   * gives the caller the index reached so far instead of a bare timeout.
+   */
   void timePassed() {
     look();
     long nextLook = state.now() + 2 * state.config.heartbeatNanos();

@@ -9,26 +9,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Figure 2, "Candidates". An election has two rounds. The first one, the pre-vote, asks the members
- * whether they would vote, and enters no term (thesis §9.6). Only if a majority would, the second
- * one enters the next term and asks for votes. The cost is one more round trip for each election.
+ * The candidate role (Raft paper, Figure 2). An election has two phases. The pre-vote asks the
+ * members whether they would grant a vote, and changes no term (thesis §9.6). Only if a quorum
+ * would does the candidate increment its term and request votes.
  *
- * <p>Without the pre-vote: a node that is cut off raises its term with each timeout. When it comes
- * back, its high term deposes a leader that served everybody.
+ * <p>Pre-vote costs one round trip per election. Without it, a partitioned node would raise its
+ * term at every timeout, and depose a healthy leader when it reconnects.
  */
 final class Candidate implements Role {
   private final CoreState state;
   private final long electionTimeout;
 
-  /** The leader has asked for this election: no pre-vote, and who hears that leader votes too. */
+  /**
+   * Whether the leader requested this election. Such an election skips pre-vote, and voters answer
+   * even though they have a live leader.
+   */
   private final boolean isSuccessor;
 
   private final boolean hurries;
 
-  /** A question that was not answered is asked again after so long. */
+  /** Nanoseconds before an unanswered vote or pre-vote request is resent. */
   private long askAgainAfter;
 
-  /** In a hurry it gives way to another candidate, once: until then no pre-vote counts. */
+  /**
+   * In a fast failover, the candidate may yield once to a rival by briefly ignoring pre-vote
+   * replies.
+   */
   private boolean mayGiveWay;
 
   private long givesWayUntil = Long.MIN_VALUE;
@@ -44,14 +50,18 @@ final class Candidate implements Role {
     this(state, false, false);
   }
 
-  /** After a {@link Message.TimeoutNow} (thesis §3.10). */
+  /**
+   * Creates the candidate of a leadership transfer, after {@link Message.TimeoutNow} (thesis
+   * §3.10).
+   */
   static Candidate successor(CoreState state) {
     return new Candidate(state, true, false);
   }
 
   /**
-   * After a hint that the leader is gone (protocol 30): who has not had the hint yet is asked again
-   * soon, and votes that split cost a part of a timeout only.
+   * Creates a candidate after a hint that the leader's process has exited. It retries quickly,
+   * because other voters may get the hint later, and uses a quarter of the usual timeout to recover
+   * sooner from a split vote (protocol 30).
    */
   static Candidate inAHurry(CoreState state) {
     return new Candidate(state, false, true);
@@ -111,7 +121,7 @@ final class Candidate implements Role {
     votedAt = state.now();
     state.saveBallot();
     askAll();
-    deadline = NEVER; // the questions leave, and patience begins, with the ballot on disk
+    deadline = NEVER; // the requests and the timer both wait until the vote is durable
     askAgainAt = NEVER;
   }
 
@@ -120,7 +130,7 @@ final class Candidate implements Role {
     askAgainAfter = hurries ? state.config.turnNanos() : state.config.heartbeatNanos();
   }
 
-  // ---- asking
+  // ---- requesting votes
 
   private void askAll() {
     askAgainAt = state.now() + askAgainAfter;
@@ -159,7 +169,10 @@ final class Candidate implements Role {
     return Math.min(deadline, askAgainAt);
   }
 
-  /** An election without a winner ends; until then a question that was lost is asked again. */
+  /**
+   * Starts a new election if this one has timed out; otherwise resends unanswered requests when
+   * due.
+   */
   @Override
   public Role wake() {
     if (state.now() >= deadline) {
@@ -178,8 +191,9 @@ final class Candidate implements Role {
   }
 
   /**
-   * protocol 30: nodes that are slower than a turn ask at the same time, and each grants the
-   * other's pre-vote. If both went on their votes would split.
+   * Yields to a rival that comes earlier in the membership. Two slow nodes can start a fast
+   * failover together and grant each other's pre-vote. If both continued, the vote would split
+   * (protocol 30).
    */
   @Override
   public void preVoted(Peer candidate) {
@@ -191,7 +205,7 @@ final class Candidate implements Role {
     }
   }
 
-  // ---- counting
+  // ---- counting votes
 
   @Override
   public Role receive(Message message, Peer sender) {
@@ -210,9 +224,10 @@ final class Candidate implements Role {
   }
 
   /**
-   * durability O4: its own vote is one when its ballot is durable, and only then others hear of it.
-   * Their ballots take their disks as long as its own took: so much longer it waits for them.
-   * Otherwise slow disks would answer each election when the next one has begun.
+   * Counts the candidate's own vote once it is durable, which is also when its requests are sent
+   * (durability O4). The election timer starts now and is extended by the duration of that write,
+   * because the voters must fsync too. Otherwise, on slow disks, every election would time out
+   * before the votes arrived.
    */
   @Override
   public Role durable() {
@@ -227,7 +242,10 @@ final class Candidate implements Role {
     return count();
   }
 
-  /** A candidate decides by its own membership whose vote counts, its own too (identity 13). */
+  /**
+   * Records a vote. Only members of the candidate's effective membership count, and that applies to
+   * its own vote too (identity 13).
+   */
   private void record(Peer voter, boolean granted) {
     int slot = state.members.slot(voter);
     if (slot < votes.length && votes[slot] != Quorum.YES) {
@@ -235,7 +253,7 @@ final class Candidate implements Role {
     }
   }
 
-  /** With a quorum the next round begins, and after the second one this node leads. */
+  /** On reaching a quorum, moves from pre-vote to vote, or from vote to leader. */
   private Role count() {
     if (Quorum.vote(state.members.effective(), votes) != Quorum.Verdict.WON) {
       return this;

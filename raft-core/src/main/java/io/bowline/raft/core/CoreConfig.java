@@ -4,20 +4,21 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 
 /**
- * A core's limits, in ns and bytes.
+ * Timeouts, limits and options of a {@link RaftCore}.
  *
- * @param self this node
- * @param incarnation its own
- * @param heartbeatNanos between heartbeats of a leader
- * @param electionTimeoutNanos t: drawn from [t, 2t) each time; protocol 40 may add to it
- * @param maxInflightBytes entries sent to one peer and not answered
- * @param maxInflightMessages AppendEntries sent to one peer and not answered
- * @param maxBatchBytes entries in one AppendEntries
- * @param maxUncommittedBytes frames proposed and not committed
- * @param maxWaitingReads reads that wait for a round
- * @param preVote thesis §9.6
- * @param checkQuorum thesis §6.2
- * @param restAfterNanos a group rests when no call has come for so long; 0 for never
+ * @param self this node's ID
+ * @param incarnation this replica's incarnation
+ * @param heartbeatNanos the leader's heartbeat interval
+ * @param electionTimeoutNanos the base timeout T; each actual timeout is drawn from [T, 2T), plus
+ *     any backoff (protocol 40)
+ * @param maxInflightBytes limit on unacknowledged entry bytes per follower
+ * @param maxInflightMessages limit on unacknowledged AppendEntries messages per follower
+ * @param maxBatchBytes limit on entry bytes in one AppendEntries message
+ * @param maxUncommittedBytes limit on proposed but uncommitted bytes, including entry headers
+ * @param maxWaitingReads limit on reads that await leadership confirmation
+ * @param preVote whether elections start with a pre-vote (thesis §9.6)
+ * @param checkQuorum whether a leader steps down when it loses contact with a quorum (thesis §6.2)
+ * @param restAfterNanos idle time after which the group quiesces; 0 disables quiescence
  */
 public record CoreConfig(
     NodeId self,
@@ -34,20 +35,24 @@ public record CoreConfig(
     long restAfterNanos) {
   private static final long RARE_NANOS = 1_000_000_000;
 
-  /** Whether this node offers a rest, and agrees to one (protocol 36). */
+  /** Returns whether this node makes and accepts offers to quiesce (protocol 36). */
   public boolean mayRest() {
     return restAfterNanos > 0;
   }
 
   /**
-   * Whether a new connection must not wait for the next heartbeat: a middle box that forgot the one
-   * before it between two heartbeats would forget this one too before it has carried any.
+   * Returns whether heartbeats are so rare that a new connection needs one immediately. A firewall
+   * that dropped the previous connection as idle would otherwise drop this one before its first
+   * heartbeat.
    */
   public boolean beatsRarely() {
     return heartbeatNanos > RARE_NANOS;
   }
 
-  /** Time enough for an election between living nodes: those in a hurry stand up so far apart. */
+  /**
+   * Returns the delay between successive voters' campaigns in a fast failover. It is long enough
+   * for one election among healthy nodes (protocol 30).
+   */
   long turnNanos() {
     return electionTimeoutNanos / 40;
   }

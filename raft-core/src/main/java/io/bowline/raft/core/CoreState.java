@@ -20,12 +20,18 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Figure 2's "State": term, commit index, log and memberships, and the effects of a step. It is the
- * only class that changes them, so each invariant is checked in one place; roles come and go, this
- * stays. The cost: a role asks here for everything, and cannot be read without this class.
+ * The state that all roles share (Raft paper, Figure 2, "State"): term, vote, commit index, log
+ * metadata and memberships. It also collects the effects of the current step.
+ *
+ * <p>Roles change this state through the methods here, so each invariant is checked in one place.
+ * Unlike a {@link Role}, this object lives as long as the core.
+ *
+ * <p>Owned by the Raft stage. Not thread-safe.
  */
 final class CoreState {
-  /** The leader of a term contradicts an entry that is committed here, until that term is over. */
+  /**
+   * A conflict between a leader's log and a locally committed entry. Cleared when that term ends.
+   */
   private record Contradiction(String reason, long term) {}
 
   final CoreConfig config;
@@ -46,7 +52,7 @@ final class CoreState {
   private TermState current;
   private long commitIndex;
 
-  /** Of the newest entry in the snapshot that this node began with. */
+  /** Replicated time of the last entry in the snapshot loaded at startup, or 0. */
   private final long snapshotTime;
 
   private boolean hasLostState;
@@ -68,7 +74,7 @@ final class CoreState {
     this.disk = new LocalWriteState(config.electionTimeoutNanos(), this.log.lastIndex());
     this.random = random;
     this.snapshotTime = snapshot == null ? 0 : snapshot.replicatedTime();
-    this.commitIndex = log.before().index(); // what a snapshot stands for is committed
+    this.commitIndex = log.before().index(); // compacted entries are committed
     if (snapshot != null) {
       commitIndex = Math.max(commitIndex, snapshot.last().index());
     }
@@ -96,17 +102,17 @@ final class CoreState {
     return self.id();
   }
 
-  /** This very directory. */
+  /** Returns this replica's node ID and incarnation. */
   Peer selfPeer() {
     return self;
   }
 
-  /** A new election timeout, from [t, 2t) (§5.2). */
+  /** Returns a random election timeout in [T, 2T), which makes split votes rare (§5.2). */
   long drawElectionTimeout() {
     return config.electionTimeoutNanos() + random.nextLong(config.electionTimeoutNanos());
   }
 
-  /** From 0 to below the bound. */
+  /** Returns a random value in [0, bound), or 0 if the bound is not positive. */
   long draw(long bound) {
     return random.nextLong(Math.max(1, bound));
   }
@@ -117,12 +123,14 @@ final class CoreState {
     return current.number();
   }
 
-  /** All else that belongs to the term. */
+  /** Returns the state of the current term, including its vote and leader. */
   TermState current() {
     return current;
   }
 
-  /** Nothing speaks for the new term before the ballot is written: {@link #saveBallot}. */
+  /**
+   * Moves to a later term in memory. {@link #saveBallot} persists it before any message carries it.
+   */
   void enterTerm(long next) {
     current = current.next(next);
     if (contradiction != null && next > contradiction.term()) {
@@ -131,7 +139,10 @@ final class CoreState {
     }
   }
 
-  /** §5.1: term and vote are on disk before an answer tells of them; one write for both. */
+  /**
+   * Persists the term and vote in one write, if either has changed. They must be durable before a
+   * message reveals them, or a restarted node could vote twice in a term (§5.1).
+   */
   void saveBallot() {
     if (!current.isSaved()) {
       current.saved();
@@ -139,7 +150,10 @@ final class CoreState {
     }
   }
 
-  /** Only then does a candidate count its own vote (durability O4). */
+  /**
+   * Returns whether the current term and vote are on disk. A candidate counts its own vote only
+   * then (durability O4).
+   */
   boolean ballotIsDurable() {
     return current.isSaved() && disk.ballotIsDurable();
   }
@@ -150,7 +164,7 @@ final class CoreState {
     return commitIndex;
   }
 
-  /** The only place where commitIndex moves. */
+  /** Advances the commit index. No other method changes it. */
   void commitTo(long index) {
     Invariant.COMMIT_GROWS.require(index > commitIndex, index, commitIndex);
     Invariant.COMMIT_WITHIN_LOG.require(index <= log.lastIndex(), index, log.lastIndex());
@@ -171,7 +185,7 @@ final class CoreState {
     }
   }
 
-  /** The state machine is so far. */
+  /** Records the state machine's applied index. */
   void applied(long index) {
     applied = index;
   }
@@ -180,14 +194,20 @@ final class CoreState {
     return applied;
   }
 
-  /** A leader's: replicas of older entries prove nothing (§5.4.2, Figure 8). */
+  /**
+   * Commits an entry that the leader has found on a quorum. The entry must be from the current
+   * term, because an older one could still be overwritten (§5.4.2, Figure 8).
+   */
   void commitCounted(long index) {
     long counted = log.termAt(index);
     Invariant.COMMIT_OF_OWN_TERM.require(counted == term(), counted, term());
     commitTo(index);
   }
 
-  /** durability P6: no snapshot here is whole, and the log does not begin with the first entry. */
+  /**
+   * Records whether the state machine cannot be rebuilt locally, because the log is compacted and
+   * no snapshot is intact (durability P6).
+   */
   void lostState(boolean lost) {
     hasLostState = lost;
   }
@@ -196,14 +216,14 @@ final class CoreState {
     return hasLostState;
   }
 
-  /** Where a new leader's replicated time begins (protocol 13). */
+  /** Returns the latest known replicated time, from which a new leader continues (protocol 13). */
   long replicatedTime() {
     return Math.max(log.lastTime(), snapshotTime);
   }
 
   // ---- log
 
-  /** A leader's first entry. */
+  /** Appends the no-op entry with which a leader starts its term. */
   void appendNoOp(long time) {
     EntryId id = new EntryId(log.lastIndex() + 1, term());
     long write = logWrite(id.index(), id.index());
@@ -211,7 +231,7 @@ final class CoreState {
     effects.add(new Effect.AppendOwn(write, id, null, time));
   }
 
-  /** A leader's: in force at once (§6). */
+  /** Appends a membership entry on the leader. It takes effect at once, before it commits (§6). */
   void appendMembership(Membership next, long time) {
     EntryId id = new EntryId(log.lastIndex() + 1, term());
     long write = logWrite(id.index(), id.index());
@@ -221,7 +241,7 @@ final class CoreState {
     effects.add(new Effect.MembershipChanged(id.index(), next));
   }
 
-  /** A leader's entries, for payloads that were proposed. */
+  /** Appends proposed entries on the leader. The runtime holds their payloads. */
   void appendProposed(int count, long time) {
     EntryId first = new EntryId(log.lastIndex() + 1, term());
     long write = logWrite(first.index(), log.lastIndex() + count);
@@ -229,7 +249,10 @@ final class CoreState {
     effects.add(new Effect.Append(write, first, count, time));
   }
 
-  /** A follower's: the entries of that batch from {@code first} on replace what stands there. */
+  /**
+   * Appends the batch's entries from index {@code first} on a follower, after truncating any local
+   * entries at or above that index.
+   */
   void appendReceived(EntryBatch entries, List<TermRun> runs, long first) {
     Invariant.LEADER_APPENDS_ONLY.require(told.role() != NodeRole.LEADER, first, log.lastIndex());
     boolean changed = false;
@@ -259,8 +282,8 @@ final class CoreState {
   }
 
   /**
-   * §7, durability D-i: what a snapshot of the leader's holds is committed, and the log begins anew
-   * behind it. Neither term nor role change.
+   * Replaces the log with a leader's snapshot and commits up to the snapshot's last entry. Term and
+   * role do not change (§7, durability D-i).
    */
   void install(SnapshotMeta snapshot) {
     EntryId last = snapshot.last();
@@ -277,7 +300,10 @@ final class CoreState {
     }
   }
 
-  /** durability P6: a snapshot that says no more than the log may say who the members were. */
+  /**
+   * Recovers a lost membership from a received snapshot that reaches the start of the log, even if
+   * the snapshot is not installed (durability P6).
+   */
   void learnMembers(SnapshotMeta snapshot) {
     if (snapshot.last().index() >= log.terms().before().index()) {
       Membership before = members.effective();
@@ -290,29 +316,36 @@ final class CoreState {
     }
   }
 
-  /** durability O2: no entry is written before the ballot of its term. */
+  /**
+   * Allocates the number of a log write. The term is written first, so that recovery never finds an
+   * entry from a later term than the stored one (durability O2).
+   */
   private long logWrite(long first, long last) {
     saveBallot();
     return disk.writeEntries(first, last, now);
   }
 
-  /** All writes up to that one are durable (durability O1). */
+  /** Records that all writes up to the given number are durable (durability O1). */
   void durable(long write) {
     disk.durable(write, now);
     long index = disk.durableIndex();
     Invariant.DURABLE_WITHIN_LOG.require(index <= log.lastIndex(), index, log.lastIndex());
   }
 
-  // ---- what leaves
+  // ---- outgoing messages and effects
 
-  /** Append replies: sent once every write so far is durable (durability O4). */
+  /**
+   * Sends a message after all writes so far are durable. Acknowledgements of entries need this,
+   * because the leader counts them toward commit (durability O4).
+   */
   void sendWhenDurable(Peer to, Message message) {
     saveBallot();
     send(to, message, disk.lastWrite());
   }
 
   /**
-   * Votes, vote requests, heartbeats, refusals: they wait for term and vote only (durability O4).
+   * Sends a message after the term and vote are durable, without waiting for later log writes. Used
+   * for votes, heartbeats and other messages that acknowledge no entries (durability O4).
    */
   void sendWhenBallotDurable(Peer to, Message message) {
     saveBallot();
@@ -324,7 +357,7 @@ final class CoreState {
     effects.add(new Effect.Send(to, message, afterWrite));
   }
 
-  /** An effect that changes nothing here, and waits for no write. */
+  /** Emits an effect that changes no core state and waits for no write. */
   void ask(Effect effect) {
     effects.add(effect);
   }
@@ -333,7 +366,10 @@ final class CoreState {
     effects.add(new Effect.StoreSnapshot(from, term(), replication));
   }
 
-  /** Its streams end; said once a heartbeat interval, for many of its messages may wait here. */
+  /**
+   * Closes a peer's streams. Repeats within a heartbeat interval are suppressed, because many bad
+   * messages from the peer may already be queued.
+   */
   void reset(Peer peer, String reason, boolean isSilent) {
     if (streams.reset(peer, now, config.heartbeatNanos())) {
       effects.add(new Effect.Reset(peer, reason, isSilent));
@@ -345,19 +381,23 @@ final class CoreState {
   }
 
   void readsReady(long ticket, long index) {
-    long known = Math.max(index, log.terms().before().index()); // it may be compacted by now
+    // the entry may have been compacted
+    long known = Math.max(index, log.terms().before().index());
     long readTerm = log.termAt(known);
     Invariant.READS_AFTER_OWN_COMMIT.require(readTerm == term(), readTerm, term());
     effects.add(new Effect.ReadsReady(ticket, index));
   }
 
-  // ---- what others are told
+  // ---- notifications
 
   @Nullable String unhealthy() {
     return contradiction == null ? null : contradiction.reason();
   }
 
-  /** durability P4: until the term is over whose leader contradicts what is committed here. */
+  /**
+   * Marks the replica unhealthy for the rest of a term whose leader contradicts a locally committed
+   * entry (durability P4).
+   */
   void unhealthy(String reason, long untilTermEnds) {
     if (!reason.equals(unhealthy())) {
       effects.add(new Effect.Unhealthy(reason));
@@ -365,7 +405,7 @@ final class CoreState {
     contradiction = new Contradiction(reason, untilTermEnds);
   }
 
-  /** Says role, term and leader, if any of them is not what was said before. */
+  /** Emits {@link Effect.RoleChanged} if the role, term or leader has changed. */
   void tell(NodeRole role, @Nullable NodeId leader) {
     if (role != told.role() || term() != told.term() || !Objects.equals(leader, told.leader())) {
       told = new Effect.RoleChanged(role, term(), leader);
@@ -373,14 +413,15 @@ final class CoreState {
     }
   }
 
-  /** The last {@link Effect.WakeAt} is used up. */
+  /** Records that the timer of the last {@link Effect.WakeAt} has fired. */
   void woken() {
     armedWake = Role.NEVER;
   }
 
   /**
-   * Asks to be woken, if not already before that time: a deadline that moves out with each message
-   * costs one early wake for each timeout, and not an effect for each message.
+   * Arms the timer unless it will already fire by the deadline. A deadline that every message
+   * postpones thus costs one early wake-up per timeout, instead of one effect per message (protocol
+   * 19).
    */
   void wakeAt(long deadlineNanos) {
     if (deadlineNanos < armedWake) {

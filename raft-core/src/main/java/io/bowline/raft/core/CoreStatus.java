@@ -11,7 +11,7 @@ import io.bowline.raft.model.Peer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An immutable picture of a core, for metrics, checkers and operators. */
+/** An immutable copy of a core's state, for metrics, simulator checks and operators. */
 public record CoreStatus(
     NodeId self,
     NodeRole role,
@@ -26,7 +26,10 @@ public record CoreStatus(
     Membership effective,
     MembershipAt committed,
     List<Replication> peers) {
-  /** Of a node that has no core yet, because its group is not founded (identity 6). */
+  /**
+   * Returns the status of a replica that has no core yet because bootstrap is incomplete (identity
+   * 6).
+   */
   public static CoreStatus beforeFounding(NodeId self, Ballot ballot, Membership list) {
     return new CoreStatus(
         self,
@@ -45,11 +48,11 @@ public record CoreStatus(
   }
 
   /**
-   * One peer as its leader sees it.
+   * The leader's view of one follower.
    *
    * @param state {@code probe}, {@code replicate} or {@code snapshot}
-   * @param condition what it has last said of itself; null if it has not answered this leader
-   * @param stranger another directory that answers under its id; null if none does
+   * @param condition the follower's latest report, or null if it has not replied to this leader
+   * @param stranger a different incarnation that is connected under the follower's node ID, or null
    */
   public record Replication(
       Peer to,
@@ -62,11 +65,13 @@ public record CoreStatus(
       @Nullable Incarnation stranger) {}
 
   /**
-   * A peer's last word about itself.
+   * A follower's latest report on its own health.
    *
-   * @param heardNanos when it was last known to be there, on the clock of the steps
-   * @param full its disk has no room (durability D-e)
-   * @param stateLost it has no whole snapshot, and waits for one (durability P6)
+   * @param heardNanos when it was last known to be alive, on the clock passed to {@link
+   *     RaftCore#step}
+   * @param full whether its disk is full (durability D-e)
+   * @param stateLost whether it has no intact snapshot and needs one from the leader (durability
+   *     P6)
    */
   public record Condition(long heardNanos, long applied, boolean full, boolean stateLost) {}
 }

@@ -1,14 +1,16 @@
 package io.bowline.raft.core;
 
 /**
- * For each log write the index up to which it proves entries once it is durable (durability O3). An
- * append from index i takes back what older writes, completed ones too, prove at and above i.
+ * Derives the durable log index from completed writes. An append at index i invalidates the entries
+ * at or above i of all earlier writes, including completed ones (durability O3).
  *
- * <p>Without the rule: write 1 has entries 5 to 9, and write 2 replaces them from 7 on. Write 1
- * becomes durable. It proves 5 and 6 only: the entries 7 to 9 that stand now are not on disk yet.
+ * <p>For example, write 1 holds entries 5 to 9, and write 2 replaces them from index 7. When write
+ * 1 completes, the durable index is only 6, because the current entries 7 to 9 are not on disk yet.
  */
 final class DurableIndexTracker {
-  /** Write number and the last index that it still claims; both never fall along the queue. */
+  /**
+   * Pending writes as (write number, last valid index). Neither value decreases along the queue.
+   */
   private final LongPairQueue open = new LongPairQueue();
 
   private long durableIndex;
@@ -30,7 +32,7 @@ final class DurableIndexTracker {
     open.add(write, last);
   }
 
-  /** All writes up to that one are durable (durability O1). */
+  /** Records that all writes up to the given number are durable (durability O1). */
   void durable(long write) {
     while (!open.isEmpty() && open.first() <= write) {
       durableIndex = Math.max(durableIndex, open.second());

@@ -16,26 +16,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A task for the runtime; tasks are done in the order in which the core lists them. A send waits
- * until write {@code afterWrite} is durable.
+ * An action that {@link RaftCore} requests from the runtime, which starts the actions in list
+ * order.
+ *
+ * <p>A {@code write} is the sequence number of a disk write, which {@link Input.Durable} later
+ * confirms. A {@code ticket} identifies the request being answered. A {@code replication} is the ID
+ * of a replication stream (protocol 6).
  */
 public sealed interface Effect {
-  /** Make term and vote durable (§5.2). */
+  /** Persists the term and vote (§5.2). */
   record SaveBallot(long write, long term, @Nullable Peer votedFor) implements Effect {}
 
   /**
-   * Append the {@code count} entries from {@code first} on of what this step has brought; what
-   * stood there and behind is dropped. Of a Propose the payloads get these ids and this replicated
-   * time (ns); of a received batch the entries are cut out as they are and {@code replicatedTime}
-   * is 0.
+   * Appends {@code count} entries of the current input, starting at {@code first} and discarding
+   * any existing entries from that index. Proposed payloads receive these IDs and {@code
+   * replicatedTime}, in nanoseconds. Entries from a leader are stored unchanged, and {@code
+   * replicatedTime} is 0.
    */
   record Append(long write, EntryId first, int count, long replicatedTime) implements Effect {}
 
-  /** Append an entry of the core's own: a no-op if {@code membership} is null. */
+  /**
+   * Appends an entry that the core created: a membership, or a no-op if {@code membership} is null.
+   */
   record AppendOwn(long write, EntryId id, @Nullable Membership membership, long replicatedTime)
       implements Effect {}
 
-  /** Cut frames from memory or file into one AppendEntries; {@link Input.Sent} is the answer. */
+  /**
+   * Reads entries from the cache or the log and sends them in one AppendEntries message. The
+   * runtime responds with {@link Input.Sent} or {@link Input.SendFailed}.
+   */
   record SendEntries(
       Peer to,
       long term,
@@ -47,82 +56,101 @@ public sealed interface Effect {
       implements Effect {}
 
   /**
-   * Send the part of a snapshot that begins at {@code offset}; the newest one from its beginning if
-   * there is none of that id. It must hold the index {@code atLeast}: if none does, one is taken.
-   * {@link Input.PartSent} is the answer.
+   * Sends the chunk of snapshot {@code id} at {@code offset}, or the first chunk of the newest
+   * snapshot if that ID does not exist. The snapshot must cover index {@code atLeast}; the runtime
+   * takes a new one if necessary. It responds with {@link Input.PartSent}.
    */
   record SendSnapshot(
       Peer to, long term, int replication, @Nullable SnapshotId id, long offset, long atLeast)
       implements Effect {}
 
-  /** Keep the part of a snapshot that came; {@link Input.SnapshotStored} is the answer. */
+  /**
+   * Stores the received snapshot chunk. The runtime responds with {@link Input.SnapshotStored}, or
+   * with {@link Input.SnapshotReceived} after the last chunk.
+   */
   record StoreSnapshot(Peer from, long term, int replication) implements Effect {}
 
-  /** The snapshot that was received takes the place of the whole log, which begins behind it. */
+  /** Replaces the entire log with the received snapshot. The log restarts at the next index. */
   record InstallSnapshot(long write, SnapshotMeta meta) implements Effect {}
 
   /**
-   * Send, when write {@code afterWrite} is durable; dropped if the term has moved on (durability
-   * O4).
+   * Sends a message once write {@code afterWrite} is durable, or drops it if its term has ended by
+   * then (durability O4).
    */
   record Send(Peer to, Message message, long afterWrite) implements Effect {}
 
   /**
-   * Everything up to there is committed: apply it, as far as it is durable here (durability O5).
+   * Reports a new commit index. Entries are applied once they are also locally durable (durability
+   * O5).
    */
   record Commit(long index) implements Effect {}
 
-  /** Reads of these tickets may be served once {@code index} is applied. */
+  /** Allows the ticket's reads to run once {@code index} is applied. */
   record ReadsReady(long ticket, long index) implements Effect {}
 
-  /** The index of that {@link Input.Watch} is applied where it has to be. */
+  /** Completes an {@link Input.Watch}: the required voters have applied its index. */
   record Watched(long ticket) implements Effect {}
 
-  /** A hand-over begins, and why: proposals are to wait; null: it is over (protocol 28). */
+  /**
+   * Reports that a leadership transfer has started for the given reason, or has ended if the reason
+   * is null. The runtime holds back proposals in between (protocol 28).
+   */
   record HandsOver(@Nullable String why) implements Effect {}
 
-  /** The end of an {@link Input.Transfer}, for its caller. */
+  /** Reports the outcome of an {@link Input.Transfer}. */
   record Transferred(long ticket, TransferOutcome outcome) implements Effect {}
 
-  /** Tells the caller that the content of the ticket was certainly not done. */
+  /** Rejects the ticket's request, which definitely had no effect. */
   record Refuse(long ticket, Refusal refusal) implements Effect {}
 
-  /** The end of an {@link Input.ChangeMembers}, for its caller. */
+  /** Reports the outcome of an {@link Input.ChangeMembers}. */
   record MembersAnswered(long ticket, MembershipOutcome outcome) implements Effect {}
 
-  /** News of a learner for which an {@link Input.ChangeMembers} waits. */
+  /** Reports the progress of a learner for which an {@link Input.ChangeMembers} is waiting. */
   record CatchingUp(long ticket, CatchUp progress) implements Effect {}
 
-  /** Dial these beside the members, in place of those before; {@link Input.Met} is the answer. */
+  /**
+   * Connects to these prospective members, replacing the previous list. The runtime reports each
+   * handshake with {@link Input.Met}.
+   */
   record LookFor(List<ProspectiveMember> nodes) implements Effect {}
 
-  /** That membership is the newest one that is known to be committed. */
+  /** Reports the newest membership known to be committed. */
   record MembershipCommitted(long index, Membership membership) implements Effect {}
 
-  /** Role, term or leader changed; says all three. */
+  /** Reports the current role, term and leader after any of them has changed. */
   record RoleChanged(NodeRole role, long term, @Nullable NodeId leader) implements Effect {}
 
-  /** Another membership is in force, since appended or since its entry was truncated (§6). */
+  /**
+   * Reports a new effective membership, after a membership entry was appended or truncated (§6).
+   */
   record MembershipChanged(long index, Membership membership) implements Effect {}
 
   /**
-   * End every stream of that directory: it said what cannot be, or answers no more. Its owner dials
-   * again; the reason is a warning. Of one that is silent only those that carry nothing.
+   * Closes the streams of a peer that sent an invalid message or stopped replying, and logs the
+   * reason as a warning. The side that opened a stream reconnects. If {@code isSilent}, only
+   * streams without traffic are closed.
    */
   record Reset(Peer peer, String reason, boolean isSilent) implements Effect {}
 
-  /** The group is not healthy here, and why (durability P4); null: that is over. */
+  /**
+   * Reports why this replica is unhealthy, or that it has recovered if the reason is null
+   * (durability P4).
+   */
   record Unhealthy(@Nullable String reason) implements Effect {}
 
   /**
-   * The group rests here with these members, by that round of that leader (protocol 36). {@link
-   * Input.Heard} is owed before each further step, and {@link Input.Stir} if one of them does not.
+   * Reports that this replica quiesces with the given peers, under the offer identified by leader,
+   * term and round (protocol 36). The runtime must then supply {@link Input.Heard} before each
+   * further step, and {@link Input.Stir} if one of those peers is no longer quiescent.
    */
   record Rests(Peer leader, long term, long round, List<Peer> with) implements Effect {}
 
-  /** It rests no longer. */
+  /** Reports that this replica has woken from quiescence. */
   record Stirs() implements Effect {}
 
-  /** Step again with {@link Input.Wake} at that time (ns, the clock of {@code now}). */
+  /**
+   * Requests an {@link Input.Wake} at the deadline, on the clock passed to {@link RaftCore#step}.
+   */
   record WakeAt(long deadlineNanos) implements Effect {}
 }

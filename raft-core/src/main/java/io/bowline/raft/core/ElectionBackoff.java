@@ -1,12 +1,15 @@
 package io.bowline.raft.core;
 
 /**
- * How much longer a member of a group that may rest waits when elections follow one another
- * (protocol 40). Pre-votes let only a quorum that hears itself elect, so these are elections that
- * came to nothing because answers were late. It only moves timers, and never one of a leader.
+ * Lengthens the election timeout after repeated elections, in groups that can quiesce (protocol
+ * 40).
+ *
+ * <p>Pre-vote lets an election start only when a quorum is reachable, so repeated elections
+ * indicate late replies. On a host with many groups, the elections themselves can cause that
+ * overload. Backoff affects only the timers of followers and candidates.
  */
 final class ElectionBackoff {
-  /** For so many election timeouts an election counts. */
+  /** The backoff resets after this many election timeouts without an election. */
   private static final int REMEMBERED = 20;
 
   private static final int MOST_DOUBLINGS = 3;
@@ -20,7 +23,7 @@ final class ElectionBackoff {
     this.state = state;
   }
 
-  /** A new term begins with an election that no leader has asked for. */
+  /** Records an election that is not part of a leadership transfer. */
   void election() {
     if (!state.config.mayRest()) {
       return;
@@ -31,12 +34,12 @@ final class ElectionBackoff {
     extraNanos = doublings == 0 ? 0 : state.draw(((2 * timeout) << doublings) - 2 * timeout);
   }
 
-  /** Added to an election timeout that runs from then on. */
+  /** Returns the backoff to add to an election timer that starts at {@code since}. */
   long extraNanos(long since) {
     return since < forgottenAt ? extraNanos : 0;
   }
 
-  /** The pause that follows that one between two times that a candidate asks the same. */
+  /** Returns a candidate's next retry interval, given its previous one. */
   long after(long pauseNanos) {
     return state.config.mayRest()
         ? Math.min(2 * pauseNanos, state.config.electionTimeoutNanos())

@@ -4,17 +4,20 @@ import io.bowline.raft.model.EntryBatch;
 import java.util.Arrays;
 
 /**
- * Replicated times of the entries that may still be truncated, as runs of equal ones: what follows
- * a truncation must not be earlier than what is kept. Of older entries only a lower bound is known.
+ * Run-length encoded replicated times of the entries that may still be truncated. After a
+ * truncation, they let the core check that new entries are not earlier than the last retained one.
+ * The times of older entries may be discarded.
  */
 final class EntryTimestamps {
-  /** Run i holds the entries from firsts[i] to just before firsts[i + 1]. */
+  /** The first index of each run. A run ends just before the next one starts. */
   private long[] firsts = new long[16];
 
   private long[] times = new long[16];
   private int runs;
 
-  /** Entries from {@code first} on have that time; those up to {@code settled} stay for ever. */
+  /**
+   * Sets the time of entries from {@code first} onward. May discard runs below the commit index.
+   */
   void append(long first, long time, long settled) {
     if (runs > 0 && times[runs - 1] == time) {
       return;
@@ -26,7 +29,7 @@ final class EntryTimestamps {
     times[runs++] = time;
   }
 
-  /** The entries of that batch from {@code first} on. */
+  /** Records the times of the batch's entries from index {@code first} onward. */
   void append(EntryBatch entries, long first, long settled) {
     if (entries.timeAt(first) == entries.lastTime()) {
       append(first, entries.lastTime(), settled);
@@ -53,14 +56,14 @@ final class EntryTimestamps {
     }
   }
 
-  /** Forgets the entries from {@code first} on. */
+  /** Discards the times of entries at or above {@code first}. */
   void truncate(long first) {
     while (runs > 0 && firsts[runs - 1] >= first) {
       runs--;
     }
   }
 
-  /** The time of an entry, or 0 where only that is known. */
+  /** Returns the replicated time of an entry, or 0 if it is no longer known. */
   long timeAt(long index) {
     int run = runs - 1;
     while (run >= 0 && firsts[run] > index) {

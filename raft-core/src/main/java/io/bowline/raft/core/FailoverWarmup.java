@@ -14,10 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Plays a fail-over and a hand-over through on a core that belongs to no group, with peers that
- * agree to everything. A JVM that has only followed so far would otherwise load and link all that a
- * candidate and a leader do at the moment when its leader goes, and that takes longer than the
- * election.
+ * Warms up the JVM by running a failover and a leadership transfer on a throwaway core, whose
+ * simulated peer accepts every request. Otherwise a JVM that has only been a follower would load
+ * and link the candidate and leader code during its first failover, which takes longer than the
+ * election itself.
  */
 public final class FailoverWarmup {
   private static final long TIMEOUT_NANOS = 1_000_000_000;
@@ -43,7 +43,7 @@ public final class FailoverWarmup {
           Ballot.NONE,
           LogShape.EMPTY,
           Membership.of(voter(SELF), voter(OTHER)),
-          () -> 0); // each wait is the shortest
+          () -> 0); // always draw the shortest timeout
   private final ArrayDeque<Input> inputs = new ArrayDeque<>();
   private long now;
 
@@ -53,7 +53,7 @@ public final class FailoverWarmup {
     return Member.voter(peer.id(), peer.id() + ":1").named(peer.incarnation());
   }
 
-  /** Touches nothing outside itself; says how the node stands in the end. */
+  /** Runs the warm-up, which has no side effects, and returns the throwaway core's final status. */
   public static CoreStatus play() {
     FailoverWarmup node = new FailoverWarmup();
     node.take(fromOther(new Message.Heartbeat(OTHER.id(), 1, 1, 1, 0, 0)));
@@ -66,7 +66,7 @@ public final class FailoverWarmup {
     return node.core.status();
   }
 
-  /** That, and all that follows from it at once. */
+  /** Processes the input and all follow-up inputs that its effects produce. */
   private void take(Input input) {
     for (Input next = input; next != null; next = inputs.poll()) {
       List<Effect> effects = new ArrayList<>();

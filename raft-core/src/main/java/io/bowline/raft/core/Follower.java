@@ -11,9 +11,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Figure 2, "Followers". Accepts entries, snapshots and the commit index from its leader, and
- * campaigns when it has heard none for an election timeout; a learner never does. It believes only
- * the part of its log that the leader has compared with its own: the rest may be another leader's.
+ * The follower role (Raft paper, Figure 2), which learners also use. A follower accepts entries,
+ * snapshots and the commit index from its leader. A voter campaigns after an election timeout
+ * without leader contact; a learner never does.
+ *
+ * <p>A follower commits only within the log prefix that it has verified against the current leader,
+ * because later entries may come from a deposed one.
  */
 final class Follower implements Role {
   private final CoreState state;
@@ -22,21 +25,27 @@ final class Follower implements Role {
   private long leaderHeardAt;
   private long waitsSince;
 
-  /** When it would have campaigned in the term before, or when the lot fell on it. */
+  /**
+   * An upper limit on the election deadline, carried over from the previous term or set at startup.
+   */
   private long notAfter = NEVER;
 
-  /** Its term or vote is not durable yet: until then it does not lose patience. */
+  /** Whether the election timer is suspended because the term or vote is not yet durable. */
   private boolean ballotWaits;
 
-  /** It has dropped entries for want of room. */
+  /**
+   * Whether entries were dropped on a full disk, so that the leader needs a reply once space is
+   * free.
+   */
   private boolean owesAnAnswer;
 
-  /** After a hint that the leader is gone: from when it is not heard, and when this one asks. */
+  /** When the leader stops counting as live, after a hint that its process has exited. */
   private long deafAt = NEVER;
 
+  /** When this node campaigns, after a hint that the leader's process has exited. */
   private long hurriesAt = NEVER;
 
-  /** The highest index that the leader has confirmed to a read: it is committed. */
+  /** The highest index received in a ReadIndex reply. Such an index is committed. */
   private long confirmed;
 
   private boolean rests;
@@ -51,11 +60,11 @@ final class Follower implements Role {
   }
 
   /**
-   * §5.2: only a leader's word, or a vote that it gives, puts its election off; a new term does
-   * not.
+   * Creates a follower that keeps the previous role's election deadline. Only leader contact or a
+   * granted vote resets the election timer; a higher term alone does not (§5.2).
    *
-   * <p>Without the rule, and without pre-votes: a node whose log is short and whose timeout is the
-   * shortest asks in term after term. Nobody votes for it, and nobody else ever asks.
+   * <p>This matters when pre-vote is disabled. A node with an outdated log and the shortest timeout
+   * could otherwise campaign forever, never winning but always resetting the other nodes' timers.
    */
   static Follower waitingOn(CoreState state, Role before) {
     Follower next = new Follower(state, null);
@@ -86,9 +95,9 @@ final class Follower implements Role {
     return leader != null && state.now() - leaderHeardAt < state.config.electionTimeoutNanos();
   }
 
-  // ---- the leader speaks
+  // ---- messages from the leader
 
-  /** A message of the term's one leader. */
+  /** Records a message from the current leader, which resets the election timer. */
   void hear(Peer from) {
     leader = from;
     notAfter = NEVER;
@@ -99,7 +108,10 @@ final class Follower implements Role {
     state.tell(name(), leader());
   }
 
-  /** Figure 2, "AppendEntries RPC", receiver's rules 2 to 5. */
+  /**
+   * Handles AppendEntries (Figure 2, receiver rules 2 to 5). Messages from an older replication
+   * stream are ignored (protocol 6).
+   */
   void append(Message.AppendEntries message, Peer sender) {
     if (message.replication() < state.current().followedReplication()) {
       return;
@@ -114,8 +126,8 @@ final class Follower implements Role {
       owesAnAnswer = true;
       return;
     }
-    // Only so far do the logs agree (§5.3). The message ends at 5, its commit index is 8, and the
-    // entries 6 to 8 here are an old leader's: to commit them would apply what nobody agreed to.
+    // The logs are known to match only up to the end of this message (§5.3). If it ends at 5 with
+    // commit index 8, the local entries 6 to 8 may be from an old leader and must not commit.
     long last = message.prev().index() + entries.count();
     state.current().verified(message.replication(), last);
     commitUpTo(message.commit());
@@ -123,7 +135,7 @@ final class Follower implements Role {
     state.sendWhenDurable(sender, reply(message, true, last, List.of()));
   }
 
-  /** §7. Nothing changes here before all of it has come. */
+  /** Handles a snapshot chunk. The log does not change until the snapshot is complete (§7). */
   void chunk(Message.SnapshotChunk chunk, Peer sender) {
     if (chunk.replication() < state.current().followedReplication()) {
       return;
@@ -131,22 +143,25 @@ final class Follower implements Role {
     if (chunk.last().index() <= state.commitIndex() && !needs(chunk.last())) {
       holds(chunk.last().index(), chunk.replication(), sender);
     } else if (state
-        .ballotIsDurable()) { // what is published here is of no later term (durability O2)
+        .ballotIsDurable()) { // the term must reach disk before the snapshot (durability O2)
       state.storeSnapshot(sender, chunk.replication());
     }
   }
 
-  /** durability P6: what is committed here is not all that this node needs. */
+  /** Returns whether a snapshot ending at {@code last} would restore lost state (durability P6). */
   private boolean needs(EntryId last) {
     return state.hasLostState() && last.index() >= state.log.terms().before().index();
   }
 
-  /** All of it has come: it is installed only where it says more than the own log does. */
+  /**
+   * Handles a complete snapshot. It is installed only if its last entry is neither committed nor in
+   * the local log, so a late snapshot cannot remove acknowledged entries (protocol 21).
+   */
   void received(Input.SnapshotReceived in) {
     EntryId last = in.meta().last();
     if (last.index() > state.commitIndex()) {
       if (state.log.terms().holds(last)) {
-        state.commitTo(last.index()); // and what stands behind it stays (§7)
+        state.commitTo(last.index()); // keep the entries after the snapshot (§7)
       } else {
         state.install(in.meta());
       }
@@ -157,7 +172,7 @@ final class Follower implements Role {
     }
   }
 
-  /** Up to there the log is the leader's. */
+  /** Acknowledges that the log matches the leader's up to {@code index}. */
   private void holds(long index, int replication, Peer sender) {
     state.current().verified(replication, index);
     state.sendWhenDurable(
@@ -190,11 +205,12 @@ final class Follower implements Role {
   }
 
   /**
-   * Rules 3 and 4. A stale message may be a prefix of what is here: only an entry that differs
-   * truncates. False if there is no room (durability D-e): the leader is told when there is.
+   * Appends new entries, truncating the log only at a conflict (Figure 2, receiver rules 3 and 4).
+   * Returns false if the disk is full (durability D-e).
    *
-   * <p>Without the rule: entries 4 to 6 are here and acknowledged, and a late message with entry 4
-   * alone arrives. To drop what stands behind it would take back 5 and 6, which the leader counts.
+   * <p>A delayed message may be a prefix of the log. If entries 4 to 6 are acknowledged and a
+   * duplicate of entry 4 arrives, truncating after it would lose two entries that the leader has
+   * counted.
    */
   private boolean store(EntryBatch entries) {
     List<TermRun> runs = entries.termRuns();
@@ -209,7 +225,9 @@ final class Follower implements Role {
     return true;
   }
 
-  /** There is room again (durability D-e): the leader hears so and sends what was dropped. */
+  /**
+   * Replies to the leader once space is free, so that it resends dropped entries (durability D-e).
+   */
   @Override
   public Role diskSpace(boolean available) {
     if (available && owesAnAnswer && leader != null) {
@@ -220,7 +238,10 @@ final class Follower implements Role {
     return this;
   }
 
-  /** A heartbeat of an older replication keeps the peace, but its commit is not for this one. */
+  /**
+   * Handles a heartbeat. Its commit index is used only if it belongs to the replication stream on
+   * which the log was verified (protocol 6).
+   */
   void heartbeat(Message.Heartbeat beat, Peer sender) {
     if (beat.replication() == state.current().followedReplication()) {
       commitUpTo(beat.commit());
@@ -243,7 +264,10 @@ final class Follower implements Role {
     }
   }
 
-  /** Rule 5: never beyond what was verified to be the leader's. */
+  /**
+   * Commits up to the leader's commit index, but only within the verified prefix (Figure 2, rule
+   * 5).
+   */
   private void commitUpTo(long leaderCommit) {
     long index = Math.min(leaderCommit, state.current().verified());
     if (index > state.commitIndex()) {
@@ -251,19 +275,25 @@ final class Follower implements Role {
     }
   }
 
-  /** protocol 33: a read that waits for that index need not wait for the next heartbeat, too. */
+  /**
+   * Commits up to the index of a ReadIndex reply, so that the read need not wait for the next
+   * heartbeat (protocol 33).
+   */
   void confirmed(long index) {
     confirmed = Math.max(confirmed, index);
     commitUpTo(confirmed);
   }
 
-  /** protocol 32. */
+  /**
+   * Drops the lease grant at the leader's request, so that a successor can be elected (protocol
+   * 32).
+   */
   void release(Peer sender) {
     state.promise.release();
     state.sendWhenBallotDurable(sender, new Message.ReleaseReply(state.self(), state.term()));
   }
 
-  /** thesis §3.10: the leader goes, and nobody has to wait for a timeout. */
+  /** Campaigns immediately as the target of a leadership transfer, if eligible (thesis §3.10). */
   Role timeoutNow() {
     if (state.promise.binds()) {
       return this;
@@ -273,7 +303,7 @@ final class Follower implements Role {
         : this;
   }
 
-  // ---- the group rests
+  // ---- quiescence
 
   void rest(Message.Rest offer, Peer sender) {
     rests = Quiescence.agrees(state, offer, sender);
@@ -300,12 +330,15 @@ final class Follower implements Role {
     stir(false);
   }
 
-  // ---- nobody speaks
+  // ---- election timer
 
   /**
-   * protocol 30. All followers hear of it at about the same time: each stops hearing the leader
-   * before the first one asks, and they ask in turn. Without both guards a hint that errs at one
-   * node would cost the leader.
+   * Schedules a fast failover after a hint that the leader's process has exited (protocol 30). All
+   * followers get the hint at about the same time. Each stops treating the leader as live before
+   * the first one campaigns, and they campaign in rank order to avoid a split vote.
+   *
+   * <p>This requires pre-vote and check-quorum. Without both, one false hint could depose a healthy
+   * leader.
    */
   @Override
   public void leaderGone(Input.LeaderGone hint) {
@@ -330,13 +363,13 @@ final class Follower implements Role {
     notAfter = state.now();
   }
 
-  /** It is that one's turn. */
+  /** Postpones this node's fast failover to give the other candidate time to win. */
   @Override
   public void preVoted(Peer candidate) {
     hurriesAt = Math.max(hurriesAt, state.now() + 2 * state.config.turnNanos());
   }
 
-  /** It gave its vote: it waits a whole timeout for what comes of it (§5.2). */
+  /** Restarts the election timer after granting a vote (§5.2). */
   void voted() {
     hurriesAt = NEVER;
     notAfter = NEVER;
@@ -344,7 +377,9 @@ final class Follower implements Role {
     ballotWaits = !state.ballotIsDurable();
   }
 
-  /** Nobody hears of its term or its vote before they are durable: only then does it wait. */
+  /**
+   * Starts the election timer once the term and vote are durable, since no peer sees them earlier.
+   */
   @Override
   public Role durable() {
     if (ballotWaits && state.ballotIsDurable()) {
@@ -362,14 +397,17 @@ final class Follower implements Role {
     return state.members.selfCampaigns() && !ballotWaits ? deadline() : NEVER;
   }
 
-  /** Not within a promise; those that end together begin no elections together. */
+  /**
+   * Returns when to campaign. A lease grant postpones the deadline. Jitter is added in that case,
+   * because the voters' grants expire together.
+   */
   private long deadline() {
     long free = state.promise.until();
     long jitter = electionTimeout - state.config.electionTimeoutNanos();
     return Math.min(hurriesAt, patienceEnds() >= free ? patienceEnds() : free + jitter);
   }
 
-  /** §5.2; a node that is the only member has nobody to wait for. */
+  /** Returns when the election timer expires (§5.2). A sole voter need not wait. */
   private long patienceEnds() {
     return state.members.selfDecidesAlone() && mayCampaign()
         ? waitsSince
@@ -388,8 +426,8 @@ final class Follower implements Role {
   }
 
   /**
-   * A leader that cannot write would be none (durability D-e), nor one without state (durability
-   * P6).
+   * Returns whether this node could serve as leader, which takes a working disk (durability D-e)
+   * and intact state (durability P6).
    */
   private boolean mayCampaign() {
     return !state.hasLostState() && state.disk.hasRoom() && !state.disk.stalls(state.now());

@@ -4,23 +4,27 @@ import io.bowline.raft.model.Peer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One peer as its leader sees it (§5.3): how far it agrees, and how much is under way. The leader
- * first probes for the place where the logs agree, then sends without waiting for answers, up to a
- * window. A replication is to one incarnation of the peer: an answer to an earlier one is ignored.
+ * The leader's replication state for one follower: match index, next index, in-flight messages and
+ * liveness (§5.3).
+ *
+ * <p>The leader first probes for the last index at which the logs match, then pipelines entries up
+ * to a window. Each election or reconnection starts a replication stream with a new ID.
+ * Acknowledgements from an older stream are ignored, because the follower may have lost data since
+ * (protocol 6).
  */
 final class FollowerProgress {
-  /** How the leader sends to it. */
+  /** How the leader replicates to the follower. */
   enum State {
-    /** One message with entries at a time, until one matches. */
+    /** Sends one batch at a time until the follower accepts one. */
     PROBE,
-    /** The same without entries, for they would likely be refused. */
+    /** Probes with empty messages, because entries would probably be rejected or lost. */
     PROBE_WITHOUT_ENTRIES,
-    /** As many messages as the window holds. */
+    /** Pipelines as many batches as the window allows. */
     REPLICATE,
-    /** What it needs is no longer in the log: it gets a snapshot first. */
+    /** Sends a snapshot, because the follower's next entry has been compacted. */
     SNAPSHOT;
 
-    /** As the status says it: how it is probed is nobody's affair. */
+    /** Returns the name used in status reports, which do not distinguish the two probe states. */
     @Override
     public String toString() {
       return switch (this) {
@@ -37,48 +41,54 @@ final class FollowerProgress {
   private boolean answered;
   private State state = State.PROBE;
   private long nextIndex;
+
+  /**
+   * Highest index known to be durable on the follower. Invariant: {@code matchIndex < nextIndex}.
+   */
   private long matchIndex;
 
-  /** What is sent and not answered. */
+  /** Batches sent but not yet acknowledged. */
   private final UnackedBatches inflight = new UnackedBatches();
 
   private SendWindow window = new SendWindow();
   private long windowMovedAt;
 
-  /** Grows with each window that is lost, until it matches something. */
+  /** Grows each time the window stalls, and resets when the follower accepts an append. */
   private final RetransmitBackoff patience = new RetransmitBackoff();
 
-  /** First index of the range that is being cut; 0 if none is. */
+  /** First index of the outstanding {@link Effect.SendEntries}, or 0 if there is none. */
   private long asked;
 
   private long retryAt = Long.MIN_VALUE;
 
   private final SnapshotSendState snapshot = new SnapshotSendState();
 
-  /** The end of the log when it last reached {@link #goal}'s predecessor (thesis §4.2.1). */
+  /** The leader's last index at the start of the current catch-up round (thesis §4.2.1). */
   private long goal;
 
   private long goalSetAt;
 
-  /** How long it took to the goal before; at first nobody knows. */
+  /** Duration of the previous catch-up round, or {@code Long.MAX_VALUE} before one has finished. */
   private long tookToGoal = Long.MAX_VALUE;
 
-  /** The newest round that it answered in this replication. */
+  /** The latest heartbeat round acknowledged on the current replication stream. */
   private long round;
 
-  /** When the newest round was sent that it answered, in whichever replication. */
+  /** Send time of the latest heartbeat round acknowledged on any replication stream. */
   private long contact;
 
   private long answeredOrOpenedAt;
 
-  /** When it was last known to be there; unlike {@link #contact}, never before it has answered. */
+  /**
+   * When the follower was last known to be alive. Unlike {@link #contact}, unset until it replies.
+   */
   private long heardAt = Long.MIN_VALUE;
 
   private long applied;
   private boolean isFull;
   private long sentBytes;
 
-  /** Since when it has been well at each look, on this connection (protocol 29). */
+  /** Since when the follower has passed every health check on this connection (protocol 29). */
   private long wellSince;
 
   FollowerProgress(Peer peer, int replication, long nextIndex, long now) {
@@ -90,7 +100,10 @@ final class FollowerProgress {
     this.answeredOrOpenedAt = now;
   }
 
-  /** A new replication; its first answer sets match, also lower (durability P2). */
+  /**
+   * Starts a new replication stream. Its first reply sets the match index, even to a lower value
+   * (durability P2).
+   */
   void open(int number, long behindLast, long now) {
     Invariant.REPLICATION_NUMBERS_GROW.require(number > replication, number, replication);
     replication = number;
@@ -106,13 +119,9 @@ final class FollowerProgress {
     retryAt = Long.MIN_VALUE;
   }
 
-  // ---- its name
-
   Peer peer() {
     return peer;
   }
-
-  // ---- what it has
 
   int replication() {
     return replication;
@@ -130,9 +139,9 @@ final class FollowerProgress {
     return matchIndex;
   }
 
-  // ---- what is sent
+  // ---- sending
 
-  /** Whether another message may go out now. */
+  /** Returns whether flow control allows another AppendEntries message now. */
   boolean maySend(long lastIndex, CoreConfig config, long now) {
     if (asked != 0 || now < retryAt || state == State.SNAPSHOT) {
       return false;
@@ -145,7 +154,7 @@ final class FollowerProgress {
         : inflight.isEmpty();
   }
 
-  /** How many bytes the next message may have. */
+  /** Returns the byte limit for the next message. */
   long room(CoreConfig config) {
     long allowed = Math.min(config.maxBatchBytes(), config.maxInflightBytes() - inflight.bytes());
     return Math.min(allowed, window.room(inflight.bytes()));
@@ -159,19 +168,24 @@ final class FollowerProgress {
     return inflight.bytes();
   }
 
-  /** The range from the next index on is being cut. */
+  /** Records that the runtime was asked to send entries starting at the next index. */
   void ask() {
     Invariant.ONE_RANGE_ASKED.require(asked == 0, nextIndex, asked);
     asked = nextIndex;
   }
 
-  /** The entries that it needs next are gone: it gets none before it has a snapshot. */
+  /**
+   * Suspends log replication until the follower has a snapshot, because its next entry was
+   * compacted.
+   */
   void lacksEntries() {
     state = State.SNAPSHOT;
     inflight.clear();
   }
 
-  /** Whether it gets a snapshot: instead of entries, or beside them for it has asked. */
+  /**
+   * Returns whether the follower needs a snapshot, because it lags too far or has lost its state.
+   */
   boolean needsSnapshot(long now) {
     return state == State.SNAPSHOT || snapshot.isWanted(now);
   }
@@ -185,7 +199,8 @@ final class FollowerProgress {
   }
 
   void sent(long lastIndex, long bytes, long now) {
-    // a late answer may have moved it on since, and a refusal has taken it back
+    // Since the send was requested, an acknowledgement may have raised nextIndex, or a rejection
+    // may have lowered it.
     boolean isWanted = state == State.REPLICATE ? nextIndex >= asked : nextIndex == asked;
     asked = 0;
     sentBytes += bytes;
@@ -205,8 +220,8 @@ final class FollowerProgress {
   }
 
   /**
-   * Not before then, and without entries: a peer that cannot be reached costs no look into the
-   * file, and nothing at all until it answers or is connected anew.
+   * Handles a failed send by pausing and then probing without entries, so that an unreachable
+   * follower causes no log reads.
    */
   void failed(long retryAtNanos) {
     asked = 0;
@@ -215,7 +230,7 @@ final class FollowerProgress {
     state = State.PROBE_WITHOUT_ENTRIES;
   }
 
-  /** What is in flight counts as lost. */
+  /** Treats all in-flight batches as lost and returns to probing. */
   void fallBack() {
     if (state == State.REPLICATE) {
       probeFrom(matchIndex + 1, State.PROBE);
@@ -224,12 +239,14 @@ final class FollowerProgress {
     }
   }
 
-  /** Whether what was sent counts as lost. */
+  /** Returns whether in-flight batches have gone unacknowledged for the retransmission timeout. */
   boolean isStalled(long now, long firstPatience) {
     return !inflight.isEmpty() && patience.isOver(now - windowMovedAt, firstPatience);
   }
 
-  /** It is asked whether the window has arrived, and has twice the time for that. */
+  /**
+   * Restarts and doubles the retransmission timeout while an empty append tests a stalled window.
+   */
   void windowDoubted(long now) {
     patience.lost();
     windowMovedAt = now;
@@ -240,7 +257,7 @@ final class FollowerProgress {
     fallBack();
   }
 
-  // ---- what it answers
+  // ---- replies
 
   void matched(long index, long now) {
     matchIndex = answered ? Math.max(matchIndex, index) : index;
@@ -259,7 +276,10 @@ final class FollowerProgress {
     Invariant.NEXT_ABOVE_MATCH.require(nextIndex > matchIndex, nextIndex, matchIndex);
   }
 
-  /** Whether a refusal of {@code prevIndex} is news, and not the echo of an older message. */
+  /**
+   * Returns whether a rejection of {@code prevIndex} is current rather than a reply to an outdated
+   * message. A rejection that is the stream's first reply also resets the match index.
+   */
   boolean isRefused(long prevIndex) {
     if (!answered) {
       answered = true;
@@ -268,14 +288,17 @@ final class FollowerProgress {
     return prevIndex > matchIndex && (state == State.REPLICATE || prevIndex == nextIndex - 1);
   }
 
-  /** Sends one message at a time from now on, the first one from that index. */
+  /** Starts probing at {@code index}, or just after the match index if that is higher. */
   void probeFrom(long index, State probe) {
     state = probe;
     nextIndex = Math.max(index, matchIndex + 1);
     inflight.clear();
   }
 
-  /** The log ends there now: a goal that it has reached gives way to the next one. */
+  /**
+   * Starts a new catch-up round, up to {@code lastIndex}, if the follower has finished the current
+   * one.
+   */
   void aims(long lastIndex, long now) {
     if (reached() >= goal) {
       tookToGoal = goal == 0 ? Long.MAX_VALUE : now - goalSetAt;
@@ -284,24 +307,30 @@ final class FollowerProgress {
     }
   }
 
-  /** What it has, and has applied: with a backlog it would answer nobody (protocol 24). */
+  /**
+   * Returns the highest index that the follower has both stored and applied. Applying counts
+   * because a new leader with an apply backlog could not serve requests (protocol 24).
+   */
   long reached() {
     return Math.min(matchIndex, applied);
   }
 
-  /** Whether it has all, or has what there was so long ago, and is as fast as the log grows. */
+  /**
+   * Returns whether the follower has applied the entire log, or finishes its catch-up rounds in at
+   * most {@code within} nanoseconds.
+   */
   boolean isCaughtUp(long lastIndex, long now, long within) {
     return state == State.REPLICATE
         && !isFull
         && (reached() >= lastIndex || (tookToGoal <= within && now - goalSetAt <= within));
   }
 
-  /** Of entries and snapshots, by this leader. */
+  /** Returns the entry and snapshot bytes that this leader has sent to the follower. */
   long sentBytes() {
     return sentBytes + snapshot.storedBytes();
   }
 
-  /** What it says of itself with its answer to a heartbeat. */
+  /** Records the applied index and disk state from a heartbeat reply. */
   void says(long appliedIndex, boolean full) {
     applied = appliedIndex;
     isFull = full;
@@ -311,18 +340,18 @@ final class FollowerProgress {
     return applied;
   }
 
-  /** Whether it would campaign: it has room, and a state. */
+  /** Returns whether the follower could campaign: it has disk space and needs no snapshot. */
   boolean canLead(long now) {
     return !isFull && !needsSnapshot(now);
   }
 
-  /** For how long it has been well, if it is so now. */
+  /** Records a health check and returns how long the follower has been continuously healthy. */
   long wellFor(boolean isWell, long now) {
     wellSince = isWell ? wellSince : now;
     return now - wellSince;
   }
 
-  /** Whether it was there less than so long ago. */
+  /** Returns whether the follower was known to be alive in the last {@code within} nanoseconds. */
   boolean isAlive(long now, long within) {
     return heardAt > now - within;
   }
@@ -333,9 +362,12 @@ final class FollowerProgress {
         : new CoreStatus.Condition(heardAt, applied, isFull, snapshot.isWanted(now));
   }
 
-  // ---- rounds
+  // ---- heartbeat rounds
 
-  /** An answer of an older replication shows that it lives, and confirms nothing. */
+  /**
+   * Records a heartbeat reply. A reply from an older replication stream proves liveness but
+   * confirms no reads.
+   */
   void answeredRound(long number, int ofReplication, long sentAt, long now) {
     contact = Math.max(contact, sentAt);
     heardAt = Math.max(heardAt, sentAt);
@@ -349,12 +381,15 @@ final class FollowerProgress {
     return round;
   }
 
-  /** Check-quorum counts when a round was sent, not when its answer came (thesis §6.2). */
+  /**
+   * Returns the contact time for check-quorum. This is the heartbeat's send time, because a delayed
+   * reply does not show that the follower still accepts this leader (thesis §6.2).
+   */
   long contact() {
     return contact;
   }
 
-  /** Since then it owes an answer. */
+  /** Returns the time of the last heartbeat reply or reconnection, whichever is later. */
   long answeredOrOpenedAt() {
     return answeredOrOpenedAt;
   }

@@ -11,38 +11,55 @@ import io.bowline.raft.model.SnapshotMeta;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Everything that can happen to a core. The mailbox folds waiting proposals into one Propose. */
+/**
+ * An event that the runtime passes to {@link RaftCore#step}. The runtime chooses each request's
+ * {@code ticket}, and the {@link Effect} that answers the request repeats it.
+ */
 public sealed interface Input {
-  /** {@code sender} is the incarnation that said hello on the message's connection. */
+  /**
+   * A peer's message arrived. {@code sender} is the incarnation from the connection's handshake.
+   */
   record Receive(Message message, Incarnation sender) implements Input {}
 
-  /** {@code count} payloads of {@code bytes} in all wait for an index. */
+  /** Proposes a batch of {@code count} payloads whose sizes add up to {@code bytes}. */
   record Propose(long ticket, int count, long bytes) implements Input {}
 
-  /** Linearizable reads wait; one confirming round serves all that wait (thesis §6.4). */
+  /**
+   * Requests linearizable reads on the leader. Waiting reads share one heartbeat round (thesis
+   * §6.4).
+   */
   record Read(long ticket, int count) implements Input {}
 
-  /** The same, without a round as long as the leader has a lease (protocol 31). */
+  /** Requests reads that skip the heartbeat round while the leader holds a lease (protocol 31). */
   record LeaseRead(long ticket, int count) implements Input {}
 
-  /** Linearizable reads that this member answers, in whichever role (protocol 33). */
+  /** Requests linearizable reads on this replica, whether or not it is the leader (protocol 33). */
   record MemberRead(long ticket, int count) implements Input {}
 
-  /** Somebody waits for so long until that index is applied on the voters. */
+  /**
+   * Waits up to {@code withinNanos} until the voters selected by {@code reach} have applied an
+   * index.
+   */
   record Watch(long ticket, long index, Reach reach, long withinNanos) implements Input {}
 
-  /** The leader shall hand over to that member, or to the best one; ticket 0 wants no answer. */
+  /**
+   * Transfers leadership to a member, or to the best voter if {@code to} is null. Ticket 0 gets no
+   * reply.
+   */
   record Transfer(long ticket, @Nullable NodeId to) implements Input {}
 
-  /** The transport's hint that the process of that term's leader is gone (protocol 30). */
+  /**
+   * The transport suspects that the process of the given term's leader has exited (protocol 30).
+   */
   record LeaderGone(NodeId leader, long term, long connection) implements Input {}
 
   /**
-   * An operator changes the membership, of which that of {@code readIndex} was read.
+   * Requests a membership change.
    *
-   * @param force also into a configuration that might not serve
-   * @param withinNanos so long the caller waits
-   * @param withinBytes so much may be sent to a learner until it has caught up
+   * @param readIndex the index of the membership on which the caller based the change
+   * @param force whether to skip the checks that the new voters are caught up and reachable
+   * @param withinNanos the caller's timeout
+   * @param withinBytes limit on the bytes sent to a learner while it catches up
    */
   record ChangeMembers(
       long ticket,
@@ -53,71 +70,80 @@ public sealed interface Input {
       List<MemberChange> changes)
       implements Input {}
 
-  /** The change of the membership that waits here ends, unless its last step is in the log. */
+  /**
+   * Cancels the pending membership change, unless its joint or final entry is already in the log.
+   */
   record CancelChange() implements Input {}
 
-  /** That directory answers where the id is dialled, this node's own too; null: none does. */
+  /**
+   * Reports which replica answers under a node ID, which may be this node's own; null if none does.
+   */
   record Met(NodeId id, @Nullable ReplicaInfo directory) implements Input {}
 
-  /** A member has proof that this directory was removed (identity 17). */
+  /** A peer reports that a committed membership has removed this replica (identity 17). */
   record Removed() implements Input {}
 
-  /**
-   * The state machine is so far; told before a heartbeat is answered, and before watches are looked
-   * at.
-   */
+  /** Reports the applied index. Supplied before heartbeats are answered and watches are checked. */
   record Applied(long index) implements Input {}
 
-  /** All of the writes 1 to {@code write} are durable, in whichever file (durability O1). */
+  /** Writes 1 to {@code write} are all durable, whichever files they went to (durability O1). */
   record Durable(long write) implements Input {}
 
-  /** That write failed, and with it all later ones (durability D-e). */
+  /** The given write failed, which also fails all later writes (durability D-e). */
   record WriteFailed(long write) implements Input {}
 
-  /** Frames up to {@code lastIndex} were cut and handed over; late if a file had to be read. */
+  /** Entries up to {@code lastIndex} were passed to the transport. May be delayed by a log read. */
   record Sent(Peer to, int replication, long lastIndex, long bytes) implements Input {}
 
-  /** An AppendEntries was dropped or could not be cut: this peer falls back to probe. */
+  /**
+   * An AppendEntries message was dropped or its entries were unreadable. The leader returns to
+   * probing.
+   */
   record SendFailed(Peer to, int replication) implements Input {}
 
   /**
-   * The connection for entries to that directory is open: time for a new replication. Where
-   * heartbeats are rare, it is told of their connection too.
+   * The entry connection to a peer has opened, which starts a new replication stream. With a long
+   * heartbeat interval, the heartbeat connection is reported too.
    */
   record Connected(Peer peer) implements Input {}
 
-  /** The disk has no room for another segment, or has it again (durability D-e). */
+  /** Reports whether the disk has space for another log segment (durability D-e). */
   record DiskSpace(boolean available) implements Input {}
 
-  /** Entries up to that index are no longer in the own log: a snapshot stands for them (§7). */
+  /** Entries up to {@code index} were removed from the log because a snapshot covers them (§7). */
   record Compacted(long index) implements Input {}
 
-  /** A part of that snapshot was handed over; null if none could be. */
+  /**
+   * A chunk of snapshot {@code sent} was passed to the transport; null means that the send failed.
+   */
   record PartSent(Peer to, int replication, @Nullable SnapshotId sent) implements Input {}
 
   /**
-   * No snapshot here is whole, and the log does not have what stood before it: there is no state,
-   * until a leader's snapshot has come; or it has come (durability P6).
+   * Reports that the state machine cannot be rebuilt because the log is compacted and no snapshot
+   * is intact, or that a leader's snapshot has repaired this (durability P6).
    */
   record StateLost(boolean lost) implements Input {}
 
-  /** So much of a snapshot that {@code from} sends in that term is here. */
+  /** The first {@code offset} bytes of an incoming snapshot are stored. */
   record SnapshotStored(Peer from, long term, int replication, SnapshotId id, long offset)
       implements Input {}
 
-  /** All of it is here, durable and whole. */
+  /** An incoming snapshot is complete, verified and durable. */
   record SnapshotReceived(Peer from, long term, int replication, SnapshotMeta meta)
       implements Input {}
 
-  /** While the group rests: at that time that member was known to rest with it (protocol 37). */
+  /**
+   * A coalesced heartbeat showed that the member was alive and quiescent at that time (protocol
+   * 37).
+   */
   record Heard(NodeId member, long atNanos) implements Input {}
 
-  /** A member is not known to rest with it any more. */
+  /** Wakes a quiescent replica because a peer is no longer known to be quiescent. */
   record Stir() implements Input {}
 
   /**
-   * One of many groups starts. By {@code lot}, which all members have, one asks first (protocol
-   * 39).
+   * Selects one voter to campaign immediately when a group starts. {@code lot} is a hash of the
+   * group ID, so all members select the same voter (protocol 39).
    */
   record Lot(int lot) implements Input {}
 

@@ -1,6 +1,8 @@
 package io.bowline.raft.core;
 
-/** A bug of ours: the node halts and keeps its files, for wrong is worse than down. */
+/**
+ * Signals a bug in Bowline. The replica halts and keeps its files rather than risk wrong results.
+ */
 final class InvariantViolation extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 
@@ -11,7 +13,7 @@ final class InvariantViolation extends IllegalStateException {
     this.invariant = invariant.name();
   }
 
-  /** Its name in docs/design/protocol.md. */
+  /** Returns the invariant's name, as listed in docs/design/protocol.md. */
   String invariant() {
     return invariant;
   }

@@ -9,12 +9,16 @@ import io.bowline.raft.model.Refusal;
 import java.util.List;
 
 /**
- * Figure 2, "Leaders". Takes proposals and reads, sends heartbeats, and decides what is committed;
- * {@link Replicator} knows the peers. A leader is made when an election is won and dropped when its
- * term ends: nothing has to be reset, and what must outlive it stands in {@link CoreState}.
+ * The leader role (Raft paper, Figure 2). It accepts proposals and reads, sends heartbeats and
+ * advances the commit index. {@link Replicator} handles the individual followers.
+ *
+ * <p>Each election victory creates a new instance, and stepping down discards it, so no state needs
+ * resetting. State that must outlive the role belongs in {@link CoreState}.
  */
 final class Leader implements Role {
-  /** Send times are kept for so many rounds; an answer that is older tells nothing. */
+  /**
+   * The number of heartbeat rounds whose send times are kept. Replies to older rounds do not count.
+   */
   private static final int ROUNDS_KEPT = 256;
 
   final LeadershipTransferDriver transfers;
@@ -35,10 +39,10 @@ final class Leader implements Role {
   private long round;
   private long nextBeatAt;
 
-  /** When those who wait for a change of the members were last looked after. */
+  /** When membership changes, watches and leadership transfers last had their periodic check. */
   private long timePassedAt;
 
-  /** What is proposed and not committed. */
+  /** Proposed batches that are not yet committed. */
   private final UnackedBatches uncommitted = new UnackedBatches();
 
   Leader(CoreState state) {
@@ -56,7 +60,10 @@ final class Leader implements Role {
     this.changes = new MembershipChangeDriver(state, replicator, firstOwnIndex);
   }
 
-  /** A no-op lets older entries commit (§8). */
+  /**
+   * Appends a no-op, because entries of earlier terms commit only with one of the current term
+   * (§8).
+   */
   @Override
   public Role begin() {
     state.appendNoOp(replicatedTime());
@@ -75,7 +82,10 @@ final class Leader implements Role {
     return state.self();
   }
 
-  /** protocol 13: own monotonic clock since the election; never falls along the log. */
+  /**
+   * Returns the timestamp for a new entry: the log's time at the election plus the monotonic time
+   * since then. It never decreases along the log, whatever the clock skew (protocol 13).
+   */
   private long replicatedTime() {
     return Math.min(Message.MAX_NUMBER, timeAtElection + state.now() - electedAt);
   }
@@ -86,11 +96,11 @@ final class Leader implements Role {
     long allowed = state.config.maxUncommittedBytes();
     long bytes = proposal.bytes() + (long) proposal.count() * Frame.HEADER_BYTES;
     if (!state.members.selfVotes() || state.handOver.isUnderWay()) {
-      // its log ends here, so that its successor has all of it
+      // A departing leader stops appending so that its successor can get the entire log.
       state.refuse(proposal.ticket(), new Refusal.NotLeader());
     } else if (!state.disk.hasRoom()) {
       state.refuse(
-          proposal.ticket(), new Refusal.DiskFull("no room for another segment of the log"));
+          proposal.ticket(), new Refusal.DiskFull("no disk space for another log segment"));
     } else if (uncommitted.bytes() > 0 && uncommitted.bytes() + bytes > allowed) {
       state.refuse(
           proposal.ticket(),
@@ -124,12 +134,15 @@ final class Leader implements Role {
     if (!state.handOver.isUnderWay() && changes.goOn(replicatedTime())) {
       replicator.sendToAll();
       if (!state.members.selfVotes()) {
-        lease.release(); // it is answered by the time that this entry is committed
+        lease.release(); // sent now, so that voters can elect a successor after the commit
       }
     }
   }
 
-  /** protocol 26: a leader that does not vote any more makes room, and says for whom. */
+  /**
+   * Steps down once a membership in which this node does not vote has committed. The most
+   * up-to-date voter is asked to campaign at once, which saves an election timeout (protocol 26).
+   */
   private Role next() {
     if (!changes.leavesTheLeader()) {
       return this;
@@ -146,12 +159,12 @@ final class Leader implements Role {
   @Override
   public Role receive(Message message, Peer sender) {
     FollowerProgress peer = replicator.peer(sender);
-    if (peer == null) { // only what the membership names moves anything (identity 13)
+    if (peer == null) { // only members count toward a quorum (identity 13)
       return this;
     }
     if (message instanceof Message.AppendReply reply) {
       replicator.answered(peer, reply);
-      advanceCommit(); // before more is sent, so that it is told at once
+      advanceCommit(); // first, so that the next batch carries the new commit index
       replicator.sendTo(peer);
       transfers.goOn();
       return next();
@@ -217,10 +230,12 @@ final class Leader implements Role {
   }
 
   /**
-   * §5.3, §5.4.2: only an entry of this term is counted; older ones commit with it.
+   * Commits the highest index that is durable on a quorum, provided that its entry is from this
+   * term. Earlier entries commit with it (§5.3, §5.4.2).
    *
-   * <p>Without the rule (Figure 8): an entry of term 2 stands on three of five nodes and counts as
-   * committed. The leader dies, a node whose last entry is of term 3 wins, and overwrites it.
+   * <p>Counting replicas of an older entry is unsafe (Figure 8). An entry of term 2 may be on three
+   * of five nodes, yet a node whose last entry has term 3 can still win an election and overwrite
+   * it.
    */
   private void advanceCommit() {
     long agreed = replicator.agreedIndex();
@@ -236,7 +251,10 @@ final class Leader implements Role {
 
   // ---- heartbeats, check-quorum, reads
 
-  /** A new round, never used again by a retry. */
+  /**
+   * Starts a heartbeat round. Round numbers are never reused, so an old reply cannot confirm a new
+   * read.
+   */
   private void beat() {
     round++;
     roundSentAt[(int) (round % ROUNDS_KEPT)] = state.now();
@@ -244,7 +262,7 @@ final class Leader implements Role {
     reads.roundBegins(round);
     replicator.resetSilent();
     replicator.beat(round, lease.roundBegins(round));
-    reads.confirmed(replicator.agreedRound()); // at once if there is no other voter
+    reads.confirmed(replicator.agreedRound()); // a sole voter confirms immediately
   }
 
   private void beatAnswered(FollowerProgress peer, Message.HeartbeatReply reply) {
@@ -260,7 +278,8 @@ final class Leader implements Role {
     }
     replicator.alive(peer);
     goOnChanging();
-    // Rounds for reads put off the heartbeat that is due, for as long as reads come.
+    // Rounds started for reads postpone the heartbeat timer, so steady reads would starve these
+    // checks.
     if (state.now() - timePassedAt > state.config.heartbeatNanos()) {
       timePassed();
     }
@@ -275,10 +294,12 @@ final class Leader implements Role {
   }
 
   /**
-   * Thesis §6.4: no read before the first commit of this leader's own term.
+   * Queues reads until a heartbeat round confirms leadership. They are refused until this leader
+   * has committed an entry of its own term (thesis §6.4).
    *
-   * <p>Without the rule: the old leader acknowledged entry 9 and died. The new leader has entry 9,
-   * but its commit index still says 7. A read at 7 would miss a write that was acknowledged.
+   * <p>Before that, its commit index may be stale. If the old leader acknowledged entry 9 and
+   * crashed, the new leader has that entry but may only know commit index 7. A read at 7 would miss
+   * the write.
    */
   void read(Input.Read read) {
     if (!answersReads()) {
@@ -290,8 +311,9 @@ final class Leader implements Role {
   }
 
   /**
-   * protocol 33: the asker was in this term after its reads had come, which is all that its answer
-   * to a round would say. If it is a quorum with this node, no later term had committed by then.
+   * Handles a follower's ReadIndex request. The request proves that the follower was still in this
+   * term after its reads arrived, just as a heartbeat reply would. If the two nodes form a quorum,
+   * no later term had committed anything by then, and no heartbeat round is needed (protocol 33).
    */
   private void answer(Message.ReadIndex ask, Peer sender) {
     Peer self = state.selfPeer();
@@ -307,7 +329,10 @@ final class Leader implements Role {
     return state.commitIndex() >= firstOwnIndex;
   }
 
-  /** protocol 31; without a lease a round serves it, and brings one. */
+  /**
+   * Serves reads immediately under a valid lease. Otherwise they wait for a heartbeat round, which
+   * also renews the lease (protocol 31).
+   */
   void read(Input.LeaseRead read) {
     if (answersReads() && lease.holds()) {
       state.readsReady(read.ticket(), state.commitIndex());
@@ -329,7 +354,9 @@ final class Leader implements Role {
     return state.now() < quorumDeadline();
   }
 
-  /** A quorum elected it, so none was last heard before that, even if none can be counted now. */
+  /**
+   * Returns when contact with a quorum expires. The election itself counts as the first contact.
+   */
   private long quorumDeadline() {
     long contact = replicator.quorumContact();
     return contact == Long.MAX_VALUE
@@ -355,7 +382,7 @@ final class Leader implements Role {
     if (state.now() < nextBeatAt) {
       return this;
     } else if (rest.offer(round, changes.rests() && reads.isEmpty() && watches.isEmpty())) {
-      nextBeatAt = state.now() + state.config.electionTimeoutNanos() / 2; // so long it waits
+      nextBeatAt = state.now() + state.config.electionTimeoutNanos() / 2; // the offer's timeout
     } else {
       beat();
       replicator.sendToAll();
@@ -375,7 +402,10 @@ final class Leader implements Role {
     rest.heard(heard);
   }
 
-  /** Thesis §6.2: a leader that cannot lead makes room; and so does one that cannot write. */
+  /**
+   * Returns whether this leader has lost its quorum (thesis §6.2) or cannot write. Its heartbeats
+   * would otherwise prevent the election of a working leader (protocol 18).
+   */
   private boolean mustStepDown() {
     boolean quorumIsGone = state.config.checkQuorum() && state.now() >= quorumDeadline();
     return quorumIsGone || state.disk.stalls(state.now()) || state.disk.staysFull(state.now());

@@ -8,23 +8,28 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The leader's side of a lease (protocol 31, 32): until when a quorum has promised to elect nobody
- * else, and who has heard that it need not keep that any more.
+ * The leader's side of a read lease. A voter that grants a lease supports no election for its
+ * duration, so the leader can serve reads locally while a quorum of grants lasts (protocol 31).
+ * This class also tracks which voters have released their grants for a leadership transfer
+ * (protocol 32). See {@link LeaseGrant} for the voter's side.
  */
 final class LeaderLease {
 
-  /** So much of a promise is not counted: the voter's clock may be faster than the leader's. */
+  /**
+   * One tenth of each grant is discounted, because the voter's clock may run faster than the
+   * leader's.
+   */
   private static final int DRIFT_PARTS = 10;
 
   private final CoreState state;
   private final Set<Peer> released = new LinkedHashSet<>();
 
-  /** The membership by which promises are counted, and the first round that began under it. */
+  /** Index of the membership under which grants are counted. A new membership voids them. */
   private long membershipIndex = -1;
 
   private long firstRound;
 
-  /** By the position in that membership. */
+  /** The expiry of each member's grant, by position in the membership. */
   private long[] promisedUntil = new long[0];
 
   private long until = Long.MIN_VALUE;
@@ -39,12 +44,15 @@ final class LeaderLease {
     return state.members.effective().settings().leaseBoundNanos();
   }
 
-  /** No longer than an election timeout: a leader that dies costs no more than it does anyway. */
+  /**
+   * Returns the lease duration. It is capped at the election timeout so that it does not delay
+   * failover.
+   */
   private long length() {
     return isStopped ? 0 : Math.min(bound(), state.config.electionTimeoutNanos());
   }
 
-  /** What that round asks for. */
+  /** Returns the lease duration to request in a new heartbeat round, or 0 for none. */
   long roundBegins(long round) {
     if (length() > 0 && membershipIndex != state.members.effectiveIndex()) {
       membershipIndex = state.members.effectiveIndex();
@@ -57,7 +65,10 @@ final class LeaderLease {
     return length();
   }
 
-  /** A promise began after its round was sent, and so ends after what is counted here. */
+  /**
+   * Records a voter's grant. The leader counts it from the heartbeat's send time, which precedes
+   * the voter's own start time, so the grant always expires first on the leader.
+   */
   void promised(Peer voter, Message.HeartbeatReply reply, long sentAt) {
     if (reply.promisedNanos() == 0 || !isCounted() || reply.round() < firstRound) {
       return;
@@ -67,7 +78,7 @@ final class LeaderLease {
     promisedUntil[slot] = Math.max(promisedUntil[slot], sentAt + promised - promised / DRIFT_PARTS);
     int own = state.members.slot(state.selfPeer());
     if (own < promisedUntil.length) {
-      promisedUntil[own] = Long.MAX_VALUE; // it votes for another only when it leads no more
+      promisedUntil[own] = Long.MAX_VALUE; // the leader steps down before it votes
     }
     until = Quorum.agreedIndex(state.members.effective(), promisedUntil);
   }
@@ -76,19 +87,25 @@ final class LeaderLease {
     return !isStopped && membershipIndex == state.members.effectiveIndex();
   }
 
-  /** Whether nobody else can have been elected by now. */
+  /** Returns whether the lease is valid, in which case no other leader can have been elected. */
   boolean holds() {
     return isCounted() && state.now() < until;
   }
 
-  // ---- its end
+  // ---- release
 
-  /** Also who was never asked by this leader may keep a promise, for it has started lately. */
+  /**
+   * Returns whether any voter may have an active grant. A restarted voter assumes one even if this
+   * leader never requested it.
+   */
   private boolean mayBind() {
     return wasAsked || bound() > 0;
   }
 
-  /** Ends it for the rest of the term, and tells each voter that has not answered that. */
+  /**
+   * Gives up the lease for the rest of the term, and notifies each voter that has not yet confirmed
+   * that.
+   */
   void release() {
     isStopped = true;
     if (!mayBind()) {
@@ -110,7 +127,9 @@ final class LeaderLease {
     return released.contains(voter) || voter.equals(state.selfPeer());
   }
 
-  /** Whether that one would campaign, and a quorum would vote. */
+  /**
+   * Returns whether the successor and a quorum are free of grants, so that an election can succeed.
+   */
   boolean letsElect(Peer successor) {
     return !mayBind()
         || (isFree(successor) && Quorum.isReached(state.members.effective(), this::isFree));

@@ -6,7 +6,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.TransferOutcome;
 
-/** Hands what only a leader does to the leader, and says in every other role that there is none. */
+/** Passes leader-only requests to the {@link Leader}, and refuses them in any other role. */
 final class LeaderRequestRouter {
   private final CoreState state;
 
@@ -34,7 +34,9 @@ final class LeaderRequestRouter {
     if (!(role instanceof Leader leader)) {
       state.refuse(read.ticket(), new Refusal.NotLeader());
     } else if (state.members.effective().settings().leaseBoundNanos() == 0) {
-      String why = "leaseBound=0 allows this group no lease: set it, or read linearizable()";
+      String why =
+          "leaseBound=0 disables lease reads in this group: set leaseBound, or use "
+              + "linearizable()";
       state.refuse(read.ticket(), new Refusal.Invalid(why));
     } else {
       leader.read(read);
@@ -71,6 +73,8 @@ final class LeaderRequestRouter {
 
   private String leadsNot(Role role) {
     NodeId other = role.leader();
-    return state.self() + " does not lead" + (other == null ? "" : ", '" + other + "' does");
+    return state.self()
+        + " is not the leader"
+        + (other == null ? "" : "; the leader is '" + other + "'");
   }
 }

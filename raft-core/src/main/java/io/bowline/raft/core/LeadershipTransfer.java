@@ -9,14 +9,14 @@ import io.bowline.raft.model.TransferOutcome.Refused;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A hand-over of the leadership from its beginning to its outcome (protocol 28). It outlives the
- * leader that began it, for only a follower can hear who leads next; {@link
- * LeadershipTransferDriver} takes its steps until then. Proposals wait all that time, an election
- * timeout at most.
+ * Tracks a leadership transfer from its start to its outcome (protocol 28). It outlives the {@link
+ * Leader} that started it, because the node learns who won only after stepping down. Until then,
+ * {@link LeadershipTransferDriver} performs the steps. Proposals wait during the transfer, for at
+ * most one election timeout.
  */
 final class LeadershipTransfer {
 
-  /** The ticket of one that nobody waits for. */
+  /** The ticket of a transfer that has no waiting caller. */
   static final long OWN = 0;
 
   private final CoreState state;
@@ -25,14 +25,14 @@ final class LeadershipTransfer {
   private long term;
   private @Nullable NodeId named;
 
-  /** Whether a successor may be campaigning: from then on no refusal is certain. */
+  /** Whether TimeoutNow was sent. After that, a transfer that times out may still take effect. */
   private boolean hasTold;
 
   LeadershipTransfer(CoreState state) {
     this.state = state;
   }
 
-  /** To that member, or to whichever is ready first. */
+  /** Starts a transfer to the given member, or to the first ready voter if {@code to} is null. */
   void begin(long ofTicket, @Nullable NodeId to, String why) {
     ticket = ofTicket;
     named = to;
@@ -59,7 +59,9 @@ final class LeadershipTransfer {
     state.sendWhenBallotDurable(successor, new Message.TimeoutNow(state.self(), state.term()));
   }
 
-  /** Behind each step: ends it, if its outcome is known or its time is over. */
+  /**
+   * Ends the transfer if its outcome is known or its deadline has passed. Called after every step.
+   */
   void look(Role role) {
     if (!isUnderWay()) {
       return;
@@ -70,12 +72,12 @@ final class LeadershipTransfer {
       end(
           isMeant
               ? new TransferOutcome.Done(leader, state.term())
-              : new Refused(Reason.OVERTAKEN, "'" + leader + "' was elected meanwhile", leader));
+              : new Refused(Reason.OVERTAKEN, "'" + leader + "' was elected instead", leader));
     } else if (!hasTold && !(role instanceof Leader)) {
-      end(new Refused(Reason.NOT_LEADER, state.self() + " leads no longer", leader));
+      end(new Refused(Reason.NOT_LEADER, state.self() + " is no longer the leader", leader));
     } else if (state.now() >= deadline) {
       String who = named == null ? "no voter was" : "'" + named + "' was not";
-      giveUp(Reason.NOT_CAUGHT_UP, who + " ready within an election timeout: ask again later");
+      giveUp(Reason.NOT_CAUGHT_UP, who + " ready within an election timeout: retry later");
     }
   }
 
@@ -83,7 +85,8 @@ final class LeadershipTransfer {
     end(
         hasTold
             ? new TransferOutcome.Unknown(
-                "a successor was told to campaign, and was not heard to lead: look who does")
+                "a successor was asked to campaign, but the result is unknown: "
+                    + "check which node is the leader")
             : new Refused(reason, why, state.self()));
   }
 

@@ -13,15 +13,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's part in a {@link LeadershipTransfer} (thesis §3.10): when one begins, by a call, for a
- * priority or for its disk, who succeeds, and when that one is told to campaign (protocol 28, 29).
+ * Performs the leader's steps of a {@link LeadershipTransfer} (thesis §3.10). A transfer starts on
+ * request, when a voter has a higher priority, or when the local disk is failing. The leader waits
+ * until a successor has its entire log, releases its lease, and sends TimeoutNow (protocol 28, 29).
  */
 final class LeadershipTransferDriver {
 
-  /** For so many election timeouts a preferred voter must have been well. */
+  /** The number of election timeouts for which a higher-priority voter must stay healthy. */
   private static final int PROBATION = 10;
 
-  /** Who has answered none of so many heartbeats is not in good contact. */
+  /** A follower is unhealthy after this many heartbeat intervals without a reply. */
   private static final int MISSED_HEARTBEATS = 4;
 
   private final CoreState state;
@@ -29,7 +30,7 @@ final class LeadershipTransferDriver {
   private final LeaderLease lease;
   private final LeadershipTransfer handOver;
 
-  /** Who was told in this hand-over: they are the last to be told again. */
+  /** Voters that were already sent TimeoutNow in this transfer. A retry prefers the others. */
   private final Set<Peer> told = new LinkedHashSet<>();
 
   private long tellAgainAt;
@@ -48,12 +49,12 @@ final class LeadershipTransferDriver {
     return PROBATION * state.config.electionTimeoutNanos();
   }
 
-  // ---- beginnings
+  // ---- starting a transfer
 
   void ask(Input.Transfer transfer) {
     Refused refused = refusal(transfer.to());
     if (refused == null) {
-      begin(transfer.ticket(), transfer.to(), "it is asked to");
+      begin(transfer.ticket(), transfer.to(), "requested");
     } else {
       handOver.answer(transfer.ticket(), refused);
     }
@@ -63,29 +64,31 @@ final class LeadershipTransferDriver {
     List<Member> members = state.members.effective().members();
     if (handOver.isUnderWay() || !state.members.selfVotes()) {
       return refused(
-          Reason.RUNNING, state.self() + " hands over already: wait for the end of that");
+          Reason.RUNNING,
+          state.self() + " is already transferring leadership: wait for the transfer to finish");
     } else if (state.self().equals(to)) {
-      return refused(Reason.SELF, "'" + to + "' leads already");
+      return refused(Reason.SELF, "'" + to + "' is already the leader");
     } else if (to != null && members.stream().noneMatch(member -> member.id().equals(to))) {
       return refused(Reason.UNKNOWN_MEMBER, "there is no member '" + to + "'");
     } else if (voters(to).isEmpty()) {
-      String what = to == null ? "there is no other voter" : "'" + to + "' is no voter";
-      return refused(Reason.NOT_A_VOTER, what + ": promote one first");
+      String what = to == null ? "there is no other voter" : "'" + to + "' is not a voter";
+      return refused(Reason.NOT_A_VOTER, what + ": promote a learner first");
     }
     return hindrance(to);
   }
 
-  /** Why nobody who is meant could be elected, as things stand; null if somebody could. */
+  /** Returns why the target (any voter, if null) cannot be elected now, or null if it can. */
   private @Nullable Refused hindrance(@Nullable NodeId to) {
-    String who = to == null ? "each other voter" : "'" + to + "'";
+    String who = to == null ? "every other voter" : "'" + to + "'";
     List<FollowerProgress> there =
         voters(to).stream().filter(peer -> isThere(peer.peer())).toList();
     if (there.isEmpty()) {
-      return refused(Reason.NOT_REACHED, who + " has not answered lately: start it");
+      return refused(Reason.NOT_REACHED, who + " is unresponsive: check that it is running");
     } else if (there.stream().noneMatch(peer -> peer.canLead(state.now()))) {
-      return refused(Reason.NOT_CAUGHT_UP, who + " has a full disk, or waits for a snapshot");
+      return refused(Reason.NOT_CAUGHT_UP, who + " has a full disk or is waiting for a snapshot");
     } else if (!Quorum.isReached(state.members.effective(), this::isThere)) {
-      return refused(Reason.NOT_REACHED, "no majority has answered lately: it would elect nobody");
+      return refused(
+          Reason.NOT_REACHED, "no majority has responded recently, so an election would fail");
     }
     return null;
   }
@@ -98,7 +101,10 @@ final class LeadershipTransferDriver {
     return replicator.isAlive(directory) && !state.streams.isLost(directory.id());
   }
 
-  /** The others that vote and will go on to, in the order of the membership; of that id, or all. */
+  /**
+   * Returns the other voters of the incoming configuration in membership order, filtered by ID if
+   * one is given.
+   */
   private List<FollowerProgress> voters(@Nullable NodeId of) {
     List<FollowerProgress> voters = new ArrayList<>();
     for (Member member : state.members.effective().members()) {
@@ -125,11 +131,14 @@ final class LeadershipTransferDriver {
     goOn();
   }
 
-  /** With each heartbeat; {@code mayYield} unless somebody changes the members. */
+  /**
+   * Starts a transfer if the disk is failing or a stable voter has a higher priority. Called once
+   * per heartbeat interval; {@code mayYield} is false during a membership change.
+   */
   void timePassed(boolean mayYield) {
     Peer preferred = preferred();
     if (state.disk.isFailing(state.now()) && refusal(null) == null) {
-      begin(LeadershipTransfer.OWN, null, "its disk stalls or is full");
+      begin(LeadershipTransfer.OWN, null, "the leader's disk is stalled or full");
     } else if (preferred != null && mayYield && refusal(preferred.id()) == null) {
       begin(
           LeadershipTransfer.OWN, preferred.id(), "'" + preferred.id() + "' has a higher priority");
@@ -137,8 +146,9 @@ final class LeadershipTransferDriver {
   }
 
   /**
-   * protocol 29: of those that were well all through the probation the first of the highest
-   * priority, if that is above the own one.
+   * Returns the highest-priority voter that outranks this node and has stayed healthy throughout
+   * the probation period, or null. The probation stops a node in a crash loop from disrupting the
+   * group (protocol 29).
    */
   private @Nullable Peer preferred() {
     Peer preferred = null;
@@ -159,9 +169,9 @@ final class LeadershipTransferDriver {
         && replicator.isCaughtUp(peer.peer());
   }
 
-  // ---- steps
+  // ---- performing a transfer
 
-  /** Does what can be done now. */
+  /** Takes the next possible step of the current transfer, if there is one. */
   void goOn() {
     if (!handOver.isUnderWay()) {
       return;
@@ -182,7 +192,7 @@ final class LeadershipTransferDriver {
     }
   }
 
-  /** Those that are meant and have the whole log, the best one first. */
+  /** Returns the eligible successors that have the entire log, best first. */
   private List<FollowerProgress> ready() {
     List<FollowerProgress> ready = voters(handOver.named());
     ready.removeIf(
@@ -197,7 +207,10 @@ final class LeadershipTransferDriver {
     return ready;
   }
 
-  /** The word may be lost, or its hearer die; two that campaign at once would split the votes. */
+  /**
+   * Sends TimeoutNow and schedules a retry, in case the message is lost or the successor crashes.
+   * Retries are spaced out because two simultaneous candidates would split the vote.
+   */
   private void tell(Peer successor) {
     told.add(successor);
     CoreConfig config = state.config;

@@ -1,11 +1,11 @@
 package io.bowline.raft.core;
 
 /**
- * The voter's side of a lease (protocol 31): until when this node helps nobody to be elected,
- * itself neither. It outlives roles and terms, and asks no setting of this node's.
+ * A voter's side of a leader lease: the time until which this node neither votes nor campaigns
+ * (protocol 31). The grant survives role and term changes, and depends on no local setting.
  *
- * <p>Without that: n2 has promised n1 a second, hears of a later term, and votes in it. n3 is
- * elected and commits a write, which the lease reads of n1 do not see.
+ * <p>If a later term cancelled the grant, this node could help elect a new leader while the old one
+ * still serves lease reads. Those reads would miss the new leader's writes.
  */
 final class LeaseGrant {
   /** The largest {@code leaseBound} that a group can be configured with: one minute. */
@@ -14,7 +14,7 @@ final class LeaseGrant {
   private final CoreState state;
   private long until = Long.MIN_VALUE;
 
-  /** The term whose leader wants no promise any more. */
+  /** The term whose leader released its lease. No further grants are made in that term. */
   private long releasedIn;
 
   private long startedAt;
@@ -44,7 +44,10 @@ final class LeaseGrant {
     }
   }
 
-  /** Promises what is asked, but no more than a start would keep; says how much that is. */
+  /**
+   * Grants a lease and returns its duration in nanoseconds. The duration is capped at the bound in
+   * the newest durable membership, because a restart would honour no more than that.
+   */
   long give(long askedNanos) {
     if (askedNanos == 0 || releasedIn == state.term()) {
       return 0;
@@ -54,7 +57,10 @@ final class LeaseGrant {
     return promised;
   }
 
-  /** protocol 32: this term's leader needs none, and earlier leases ended before its election. */
+  /**
+   * Drops the grant. This is safe because the current leader has given up its lease, and earlier
+   * leases expired before its election (protocol 32).
+   */
   void release() {
     releasedIn = state.term();
     boundIsUnknown = false;

@@ -1,8 +1,9 @@
 package io.bowline.raft.core;
 
 /**
- * The core's knowledge of its own disk: the numbers of its writes, what they prove, and whether
- * there is room (durability O1 to O5, D-e). Outlives terms and roles.
+ * The core's view of the local disk: issued and completed writes, the durable log index, and
+ * whether the disk is full, stalled or failed (durability O1 to O5, D-e). It survives term and role
+ * changes.
  */
 final class LocalWriteState {
   private final long patience;
@@ -16,10 +17,10 @@ final class LocalWriteState {
   private long fullSince;
 
   /**
-   * A disk on which nothing is under way.
+   * Creates the state of a disk with no pending writes.
    *
-   * @param patience how long it may stay full, ns; a write may take twice as long
-   * @param durableIndex recovery made the log durable up to there (durability D-h)
+   * @param patience how long the disk may stay full, in nanoseconds; writes may stall twice as long
+   * @param durableIndex the last log index, which recovery has made durable (durability D-h)
    */
   LocalWriteState(long patience, long durableIndex) {
     this.patience = patience;
@@ -36,20 +37,22 @@ final class LocalWriteState {
     return ++lastWrite;
   }
 
-  /** The number of a write of term and vote. */
+  /** Allocates the write number for a change of term or vote. */
   long writeBallot(long now) {
     lastBallotWrite = nextWrite(now);
     return lastBallotWrite;
   }
 
-  /** The number of a write of these entries; what stood at the first of them and behind goes. */
+  /**
+   * Allocates the write number for entries that replace the log from index {@code first} onward.
+   */
   long writeEntries(long first, long last, long now) {
     long write = nextWrite(now);
     claims.claim(write, first, last);
     return write;
   }
 
-  /** All writes up to that one are durable. */
+  /** Records that all writes up to the given number are durable. */
   void durable(long write, long now) {
     Invariant.WRITES_IN_ORDER.require(write <= lastWrite, write, lastWrite);
     if (write > durableWrite) {
@@ -67,24 +70,24 @@ final class LocalWriteState {
     return lastBallotWrite;
   }
 
-  /** Whether the newest ballot that was written is durable. */
+  /** Returns whether the latest write of the term and vote is durable. */
   boolean ballotIsDurable() {
     return durableWrite >= lastBallotWrite;
   }
 
-  /** Up to here this node's own log is durable, as its entries are now (durability O3). */
+  /** Returns the index up to which the current contents of the log are durable (durability O3). */
   long durableIndex() {
     return claims.durableIndex();
   }
 
-  /** Own writes wait for two election timeouts: a disk so slow elects nobody either. */
+  /** Returns whether pending writes have made no progress for two election timeouts. */
   boolean stalls(long now) {
     return durableWrite < lastWrite && now - waitsSince >= 2 * patience;
   }
 
-  // ---- what goes wrong
+  // ---- failures
 
-  /** A write failed: nothing is promised or written any more (durability D-e). */
+  /** Records a failed write. The core sends and writes nothing afterwards (durability D-e). */
   void fail() {
     failed = true;
   }
@@ -93,7 +96,7 @@ final class LocalWriteState {
     return failed;
   }
 
-  /** Before anything is promised or written. */
+  /** Asserts that no write has failed. Called before each send and write. */
   void requireWhole() {
     Invariant.POISONED_IS_SILENT.require(!failed, lastWrite, durableWrite);
   }
@@ -109,12 +112,15 @@ final class LocalWriteState {
     return hasRoom;
   }
 
-  /** Half an election timeout before it stalls or stays full: time to find a successor. */
+  /**
+   * Returns whether the disk is within half an election timeout of forcing a leader to step down.
+   * That margin leaves time for a leadership transfer.
+   */
   boolean isFailing(long now) {
     return stalls(now + patience / 2) || staysFull(now + patience / 2);
   }
 
-  /** There was no room for an election timeout. */
+  /** Returns whether the disk has been full for an election timeout. */
   boolean staysFull(long now) {
     return !hasRoom && now - fullSince >= patience;
   }

@@ -8,8 +8,8 @@ import io.bowline.raft.model.TermRuns;
 import java.util.List;
 
 /**
- * The log without its entries: its end, the term of each entry, and the replicated times of the
- * entries that may still be truncated.
+ * The core's view of the log, without payloads: its bounds, each entry's term, and the replicated
+ * times of entries that may still be truncated.
  */
 final class LogMetadata {
   private TermRuns terms;
@@ -25,7 +25,7 @@ final class LogMetadata {
     times.append(lastIndex(), lastTime, lastIndex());
   }
 
-  /** The terms as runs: by them this log is compared with others. */
+  /** Returns the run-length encoded terms, which are used to compare logs. */
   TermRuns terms() {
     return terms;
   }
@@ -38,7 +38,7 @@ final class LogMetadata {
     return terms.last();
   }
 
-  /** The term of an entry; 0 where there is none (§5.3: index 0). */
+  /** Returns the term of an entry, or 0 if the index is outside the log. */
   long termAt(long index) {
     return terms.termAt(index);
   }
@@ -47,17 +47,17 @@ final class LogMetadata {
     return new EntryId(index, termAt(index));
   }
 
-  /** Replicated time of the newest entry that was appended. */
+  /** Returns the replicated time of the last entry. */
   long lastTime() {
     return lastTime;
   }
 
-  /** The replicated time of an entry that may still be truncated, or 0 where it is not known. */
+  /** Returns the replicated time of an entry, or 0 if it is no longer known. */
   long timeAt(long index) {
     return index == lastIndex() ? lastTime : times.timeAt(index);
   }
 
-  /** Adds entries of one term directly behind the last one. */
+  /** Appends {@code count} entries with the same term and time. */
   void append(long term, long count, long time, long committed) {
     Invariant.TIME_ALONG_LOG.require(time >= lastTime, time, lastTime);
     long first = lastIndex() + 1;
@@ -72,9 +72,7 @@ final class LogMetadata {
     terms.append(term, last);
   }
 
-  /**
-   * Adds the entries from {@code first} on, which must follow the last one; these are their runs.
-   */
+  /** Appends the batch's entries from {@code first}, which must be the next index of the log. */
   void append(EntryBatch entries, List<TermRun> runsOfThem, long first, long committed) {
     long time = entries.timeAt(first);
     Invariant.TIME_ALONG_LOG.require(time >= lastTime, time, lastTime);
@@ -88,7 +86,7 @@ final class LogMetadata {
     lastTime = entries.lastTime();
   }
 
-  /** Drops everything: the log begins anew behind that entry, which has that time. */
+  /** Discards all entries and restarts the log after a snapshot's last entry. */
   void beginBehind(EntryId last, long time) {
     terms = new TermRuns(last);
     times = new EntryTimestamps();
@@ -96,7 +94,7 @@ final class LogMetadata {
     lastTime = time;
   }
 
-  /** Drops the entries from {@code first} on. */
+  /** Discards the entries at or above {@code first}. */
   void truncate(long first) {
     times.truncate(first);
     terms.truncate(first);

@@ -2,7 +2,7 @@ package io.bowline.raft.core;
 
 import java.util.Arrays;
 
-/** A queue of pairs of longs that makes no object for a pair. */
+/** A FIFO queue of pairs of longs, stored in a ring buffer to avoid an allocation per pair. */
 final class LongPairQueue {
   private long[] pairs = new long[16];
   private int head;
@@ -25,17 +25,17 @@ final class LongPairQueue {
     pairs[at + 1] = second;
   }
 
-  /** Of the oldest pair; there must be one. */
+  /** Returns the first value of the oldest pair. The queue must not be empty. */
   long first() {
     return pairs[place(0)];
   }
 
-  /** Of the oldest pair; there must be one. */
+  /** Returns the second value of the oldest pair. The queue must not be empty. */
   long second() {
     return pairs[place(0) + 1];
   }
 
-  /** Takes the oldest pair away; there must be one. */
+  /** Removes the oldest pair. The queue must not be empty. */
   void remove() {
     head = place(1) / 2;
     size--;
@@ -46,7 +46,7 @@ final class LongPairQueue {
     size = 0;
   }
 
-  /** Lowers to {@code limit} what is above it, from the newest pair back to one that is not. */
+  /** Caps each pair's second value at {@code limit}. Those values must be in ascending order. */
   void capSecond(long limit) {
     for (int i = size - 1; i >= 0 && pairs[place(i) + 1] > limit; i--) {
       pairs[place(i) + 1] = limit;

@@ -15,16 +15,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's part in changes of the membership (§6): one at a time, only behind a commit of its own
- * term, and each joint configuration, also one that an earlier leader left, is brought to its end.
- * {@link ReconfigurationPlanner} says what follows from a wish; this says when.
+ * Runs membership changes on the leader (§6). Changes run one at a time, and only after the leader
+ * has committed an entry of its own term. A joint configuration is always completed, even if an
+ * earlier leader started it.
+ *
+ * <p>{@link ReconfigurationPlanner} computes the entries; this class decides when to append them.
  */
 final class MembershipChangeDriver {
   private final CoreState state;
   private final Replicator replicator;
   private final long firstOwnIndex;
 
-  /** What somebody waits for; null if nobody does. */
+  /** The change for which callers are waiting, or null. */
   private @Nullable PendingMembershipChange wish;
 
   MembershipChangeDriver(CoreState state, Replicator replicator, long firstOwnIndex) {
@@ -33,28 +35,32 @@ final class MembershipChangeDriver {
     this.firstOwnIndex = firstOwnIndex;
   }
 
-  // ---- callers
+  // ---- requests
 
-  /** Takes it, unless another one runs; {@code round} is the newest one that has begun. */
+  /**
+   * Accepts a change unless a different one is pending. {@code round} is the latest heartbeat
+   * round.
+   */
   void ask(Input.ChangeMembers change, long round) {
     PendingMembershipChange running = wish;
     if (running == null) {
       wish = new PendingMembershipChange(state, change, round);
     } else if (!running.joins(change, round)) {
-      String message = running.asked().changes() + " is under way: wait for its end, or cancel it";
+      String message =
+          running.asked().changes() + " is in progress: wait for it to finish, or cancel it";
       state.ask(new Effect.MembersAnswered(change.ticket(), new Refused(Reason.RUNNING, message)));
     }
   }
 
-  /** What is in the log is not taken back: such a wish goes on. */
+  /** Cancels the pending change, unless its joint or final entry is already in the log. */
   void cancel() {
     PendingMembershipChange open = wish;
     if (open != null && !isDecided(open)) {
-      end(open, refusal(open, new Refused(Reason.CANCELLED, "it was cancelled")));
+      end(open, refusal(open, new Refused(Reason.CANCELLED, "the change was cancelled")));
     }
   }
 
-  /** With each heartbeat: callers hear how far it is, or that their time is over. */
+  /** Reports progress or a timeout to each waiting caller. Called once per heartbeat interval. */
   void timePassed() {
     PendingMembershipChange open = wish;
     if (open == null) {
@@ -62,14 +68,17 @@ final class MembershipChangeDriver {
     }
     MembershipOutcome ifLate =
         open.isUnderWay() && (waitsForCommit() || isDecided(open))
-            ? unknown(open, "it is in the log and was not committed in time")
+            ? unknown(open, "the change is in the log but was not committed in time")
             : refusal(open, open.waitsFor());
     if (!open.isStillWanted(ifLate)) {
       end(open, ifLate);
     }
   }
 
-  /** The term is over, and nobody here will see what becomes of it. */
+  /**
+   * Answers the callers when the leader steps down. A change already in the log has an unknown
+   * outcome.
+   */
   void end() {
     PendingMembershipChange open = wish;
     if (open != null) {
@@ -77,7 +86,7 @@ final class MembershipChangeDriver {
           open,
           open.isUnderWay()
               ? unknown(open, "the leader changed")
-              : new Refused(Reason.NOT_LEADER, state.self() + " leads no longer"));
+              : new Refused(Reason.NOT_LEADER, state.self() + " is no longer the leader"));
     }
   }
 
@@ -88,20 +97,22 @@ final class MembershipChangeDriver {
 
   private static Unknown unknown(PendingMembershipChange open, String why) {
     long readIndex = open.asked().readIndex();
-    return new Unknown(readIndex, why + ": ask whoever leads again, with index " + readIndex);
+    return new Unknown(readIndex, why + ": retry on the current leader with index " + readIndex);
   }
 
-  /** One that has added its learners says so. */
+  /** Extends a refusal with a warning if the change has already added learners. */
   private Refused refusal(PendingMembershipChange open, Refused why) {
     return open.isUnderWay()
         ? new Refused(
             why.reason(),
             why.message()
-                + "; who was to be a voter is left as a learner: ask again, or removeLearner")
+                + "; each intended voter is left as a learner: retry, or call removeLearner")
         : why;
   }
 
-  /** Whether it needs nothing more than commits. */
+  /**
+   * Returns whether the change's joint or final entry is in the log, so that only commits remain.
+   */
   private boolean isDecided(PendingMembershipChange open) {
     return open.isUnderWay()
         && (state.members.isJoint() || state.members.effective().origin().done());
@@ -109,26 +120,26 @@ final class MembershipChangeDriver {
 
   // ---- steps
 
-  /** Whether nobody waits for a change, and none is under way. */
+  /** Returns whether no change is requested or in progress. */
   boolean rests() {
     return wish == null && !waitsForCommit();
   }
 
-  /** Whether the next commit may be news here. */
+  /** Returns whether a commit could allow the next step of a change. */
   boolean waitsForCommit() {
     return !state.members.isSettled() || state.members.isJoint() || !isReady();
   }
 
   /**
-   * Without the commit in the own term: a leader appends a change and is cut off. The next one,
-   * elected by the old majority, appends another change. Both can be committed, by majorities that
-   * have no member in common (raft-dev, "bug in single-server membership changes").
+   * Returns whether this leader has committed an entry of its own term, which must precede any
+   * change. Otherwise its change could compete with an uncommitted one from an earlier leader, and
+   * disjoint majorities could commit both (raft-dev, "bug in single-server membership changes").
    */
   private boolean isReady() {
     return state.commitIndex() >= firstOwnIndex;
   }
 
-  /** Does what can be done now; whether something was appended. */
+  /** Takes the next possible step of a change, and returns whether it appended an entry. */
   boolean goOn(long time) {
     if (!isReady()) {
       return false;
@@ -138,10 +149,10 @@ final class MembershipChangeDriver {
       return open != null && step(open, time);
     }
     if (open != null && !open.isUnderWay()) {
-      end(open, new Refused(Reason.RUNNING, running() + " is under way: ask again"));
+      end(open, new Refused(Reason.RUNNING, running() + " is in progress: retry later"));
     }
     if (!state.members.isSettled() || !state.disk.hasRoom()) {
-      return false; // each later commit and heartbeat tries again
+      return false; // retried on later commits and heartbeats
     }
     append(ReconfigurationPlanner.finished(state.members.effective(), nextIndex()), time);
     return true;
@@ -158,7 +169,9 @@ final class MembershipChangeDriver {
         + (changing.isEmpty() ? "" : " " + changing);
   }
 
-  /** The membership in force is committed, and not joint. */
+  /**
+   * Advances a change from a committed, non-joint membership. Returns whether it appended an entry.
+   */
   private boolean step(PendingMembershipChange open, long time) {
     long index = state.members.effectiveIndex();
     Membership current = state.members.effective();
@@ -190,11 +203,15 @@ final class MembershipChangeDriver {
     } else {
       open.waits(
           new Refused(
-              Reason.NO_QUORUM, "no majority has confirmed that " + state.self() + " still leads"));
+              Reason.NO_QUORUM,
+              "no majority has confirmed that " + state.self() + " is still the leader"));
     }
   }
 
-  /** What a member said on a connection that has gone silent says nothing of who is there now. */
+  /**
+   * Returns the replica connected under an ID, or null. An unresponsive member counts as absent,
+   * because another replica may have replaced it since its handshake.
+   */
   private @Nullable ReplicaInfo met(NodeId id) {
     ReplicaInfo directory = state.streams.met(id);
     if (directory == null) {
@@ -204,7 +221,10 @@ final class MembershipChangeDriver {
     return state.members.counts(peer) && !replicator.isAlive(peer) ? null : directory;
   }
 
-  /** Whether nothing speaks against it, and all whom it adds were met; else it ends, or waits. */
+  /**
+   * Returns whether the change is valid and all new nodes are connected. If not, the change is
+   * refused or left waiting.
+   */
   private boolean mayBegin(
       PendingMembershipChange open, ReconfigurationPlanner next, boolean goesOn) {
     Refused refused = next.refused();
@@ -212,7 +232,7 @@ final class MembershipChangeDriver {
       refused = next.mistake();
     }
     if (refused == null && !next.isTrue() && !state.disk.hasRoom()) {
-      refused = new Refused(Reason.DISK_FULL, "no room for another segment of the log");
+      refused = new Refused(Reason.DISK_FULL, "no disk space for another log segment");
     }
     if (refused != null) {
       end(open, refusal(open, refused));
@@ -225,17 +245,22 @@ final class MembershipChangeDriver {
       open.waits(
           new Refused(
               Reason.NOT_REACHED,
-              "no directory that could be added answers as '"
+              "cannot add '"
                   + first.id()
                   + "' at "
                   + first.address()
-                  + ": it must run there, in this cluster, and join this group"));
+                  + ": no eligible replica responds. Check that the node is running at "
+                  + "that address with that ID, belongs to this cluster, and is joining "
+                  + "this group"));
       return false;
     }
     return isBeyondDoubt(open, next.doubt());
   }
 
-  /** Who has not answered may be about to: for an election timeout it is waited for. */
+  /**
+   * Returns true if there is no tentative refusal. Such a refusal becomes final only after an
+   * election timeout, because an unresponsive member may be about to reply.
+   */
   private boolean isBeyondDoubt(PendingMembershipChange open, @Nullable Refused doubt) {
     if (doubt != null && open.waits(doubt) >= state.config.electionTimeoutNanos()) {
       end(open, refusal(open, doubt));
@@ -243,7 +268,10 @@ final class MembershipChangeDriver {
     return doubt == null;
   }
 
-  /** thesis §4.2.1: whether the group would go on serving. */
+  /**
+   * Returns whether the group would stay available: the promoted learners must have caught up, and
+   * a majority of the new voters must be responsive (thesis §4.2.1).
+   */
   private boolean isSafe(PendingMembershipChange open, ReconfigurationPlanner next) {
     List<FollowerProgress> behind = new ArrayList<>();
     for (Peer promoted : next.promoted()) {
@@ -259,10 +287,10 @@ final class MembershipChangeDriver {
               .anyMatch(peer -> peer.id().equals(learner.id()) && replicator.isAlive(peer));
       String lags =
           learner.id()
-              + (answers ? "" : " does not answer, and")
+              + (answers ? "" : " does not answer and")
               + " has not caught up: it lags "
               + learner.lagEntries()
-              + " entries after "
+              + " entries after receiving "
               + learner.bytes()
               + " bytes";
       if (learner.bytes() > open.asked().withinBytes()) {
@@ -272,15 +300,19 @@ final class MembershipChangeDriver {
                 open,
                 new Refused(
                     Reason.NOT_CAUGHT_UP,
-                    lags + ", and " + open.asked().withinBytes() + " were allowed")));
+                    lags + ", but only " + open.asked().withinBytes() + " were allowed")));
         return false;
       }
-      open.waits(new Refused(Reason.NOT_CAUGHT_UP, lags + ": give it more time, or force it"));
+      open.waits(
+          new Refused(Reason.NOT_CAUGHT_UP, lags + ": allow more time, or force the change"));
     }
     return behind.isEmpty() && isBeyondDoubt(open, noQuorum(next.voters()));
   }
 
-  /** thesis §4.2.2: a group that could commit nothing by its new majority. */
+  /**
+   * Returns a refusal if the responsive new voters are not a majority, otherwise null (thesis
+   * §4.2.2).
+   */
   private @Nullable Refused noQuorum(List<Peer> voters) {
     List<NodeId> silent =
         voters.stream().filter(peer -> !replicator.isAlive(peer)).map(Peer::id).toList();
@@ -288,11 +320,10 @@ final class MembershipChangeDriver {
         ? null
         : new Refused(
             Reason.NO_QUORUM,
-            "of "
+            silent
+                + " of the "
                 + voters.size()
-                + " new voters "
-                + silent
-                + " have not answered lately: start them, or force it");
+                + " new voters have not responded recently: start them, or force the change");
   }
 
   private long nextIndex() {
@@ -304,7 +335,9 @@ final class MembershipChangeDriver {
     replicator.membersChanged();
   }
 
-  /** thesis §4.2.2: it has committed a membership in which it does not vote. */
+  /**
+   * Returns whether a membership in which this leader does not vote has committed (thesis §4.2.2).
+   */
   boolean leavesTheLeader() {
     return !state.members.selfVotes() && state.members.isSettled() && isReady();
   }

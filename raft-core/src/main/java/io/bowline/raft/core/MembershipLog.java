@@ -13,17 +13,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Memberships by index. One is in force from when its entry is appended until truncated (§6). Votes
- * are counted by the one in force; a member is removed only when that is committed (identity 13,
- * 14).
+ * The latest committed membership and all later ones in the log. The newest is the
+ * <em>effective</em> membership: it applies as soon as it is appended, and is undone if its entry
+ * is truncated (§6). Quorums use the effective membership, but a replica counts as removed only
+ * once its removal commits (identity 13, 14).
  */
 final class MembershipLog {
-  /** Oldest first; the first one is committed, and at the beginning the founding record. */
+  /** Memberships, oldest first. The first is committed; initially it is the bootstrap record. */
   private final List<MembershipAt> known = new ArrayList<>();
 
   private final Peer self;
 
-  /** The first one stands in for one that was lost with the snapshots (protocol 27). */
+  /**
+   * Whether the first membership is a placeholder for one lost with the snapshots (protocol 27).
+   */
   private boolean isGuessed;
 
   private boolean selfIsRemoved;
@@ -39,7 +42,7 @@ final class MembershipLog {
     changed();
   }
 
-  /** The snapshot's stands for all before it; those behind it are in the log. */
+  /** Returns the snapshot's membership, if any, followed by the later ones in the log. */
   static List<MembershipAt> known(@Nullable SnapshotMeta snapshot, LogShape log) {
     if (snapshot == null || snapshot.membership().id().index() == 0) {
       return log.memberships();
@@ -53,7 +56,7 @@ final class MembershipLog {
     return known;
   }
 
-  /** In force since it was appended. */
+  /** Returns the newest membership, whether or not it is committed. */
   Membership effective() {
     return newest().membership();
   }
@@ -68,9 +71,9 @@ final class MembershipLog {
   }
 
   /**
-   * A snapshot's takes the place of all that are not committed.
+   * Replaces all uncommitted memberships with that of a snapshot.
    *
-   * @return whether another one is in force
+   * @return whether the effective membership changed
    */
   boolean install(MembershipAt entry, long commitIndex) {
     Membership before = effective();
@@ -82,18 +85,17 @@ final class MembershipLog {
     return !effective().equals(before);
   }
 
-  /** What stood before the log is not known: the first membership may be any older one. */
+  /** Records that the membership at the start of the log is unknown. The node must not campaign. */
   void guessed() {
     isGuessed = true;
     changed();
   }
 
   /**
-   * The membership of a snapshot that reaches the log: it is committed, and no later one is
-   * missing.
+   * Replaces a lost membership with that of a snapshot which reaches the start of the log.
    *
-   * <p>Without the rule: n1 n2 n3 have grown to five, and n1 loses its snapshots. It gets its state
-   * back from the leader and goes by the founding record, by which n1 and n2 are a majority.
+   * <p>Restoring only the state machine would be unsafe. If a group has grown from three voters to
+   * five, a node that fell back to the bootstrap record would treat two votes as a majority.
    */
   void learn(MembershipAt entry) {
     if (isGuessed) {
@@ -105,7 +107,7 @@ final class MembershipLog {
     }
   }
 
-  /** Drops those from {@code first} on; the one before them is in force again. */
+  /** Discards memberships at or above {@code first}, making the previous one effective again. */
   void truncate(long first) {
     while (effectiveIndex() >= first) {
       Invariant.COMMITTED_MEMBERSHIP_STAYS.require(known.size() > 1, first, effectiveIndex());
@@ -114,7 +116,7 @@ final class MembershipLog {
     changed();
   }
 
-  /** Everything up to there is committed: older memberships say nothing any more. */
+  /** Discards the memberships that are superseded at the given commit index. */
   void committed(long index) {
     while (known.size() > 1 && known.get(1).id().index() <= index) {
       known.remove(0);
@@ -123,12 +125,12 @@ final class MembershipLog {
     }
   }
 
-  /** The newest one that is known to be committed. */
+  /** Returns the newest membership known to be committed. */
   MembershipAt committed() {
     return known.get(0);
   }
 
-  /** What the newest membership at or below that index allows a lease. */
+  /** Returns the lease bound, in nanoseconds, of the newest membership at or below the index. */
   long leaseBoundAt(long index) {
     int at = known.size() - 1;
     while (at >= 0 && known.get(at).id().index() > index) {
@@ -153,7 +155,9 @@ final class MembershipLog {
         .orElse(0);
   }
 
-  /** How many voters but that one come before this node: by priority, then by their order. */
+  /**
+   * Counts the voters, except the leader, that outrank this node by priority and then by position.
+   */
   int rankBeside(NodeId leader) {
     List<Member> members = effective().members();
     int own = slot(self);
@@ -167,7 +171,10 @@ final class MembershipLog {
     return rank;
   }
 
-  /** Whether the lot falls on this node, among the voters of the highest priority. */
+  /**
+   * Returns whether the hash selects this node from the voters with the highest priority (protocol
+   * 39).
+   */
   boolean fallsOnSelf(int lot) {
     List<Member> voters = effective().members().stream().filter(one -> one.role().votes()).toList();
     int highest = voters.stream().mapToInt(Member::priority).max().orElse(0);
@@ -175,28 +182,32 @@ final class MembershipLog {
     return !first.isEmpty() && self.equals(first.get(Math.floorMod(lot, first.size())).peer());
   }
 
-  /** Whether two majorities have to agree. */
+  /**
+   * Returns whether the effective membership is a joint configuration, which needs two majorities.
+   */
   boolean isJoint() {
     return isJoint;
   }
 
-  /** Whether no membership waits for its commit. */
+  /** Returns whether the effective membership is committed. */
   boolean isSettled() {
     return known.size() == 1;
   }
 
-  /** A committed membership named it once, and the newest committed one does not (identity 14). */
+  /** Returns whether the committed membership lists the replica as removed (identity 14). */
   boolean isRemoved(Peer peer) {
     return committed().membership().removedAt(peer.incarnation()).isPresent();
   }
 
-  /** Another member has such proof of this directory. */
+  /** Records a peer's report that this replica's removal has committed. */
   void selfIsRemoved() {
     selfIsRemoved = true;
     changed();
   }
 
-  /** The directory's position in the effective membership, or one behind the last if it is none. */
+  /**
+   * Returns a replica's position in the effective membership, or the member count if it is absent.
+   */
   int slot(Peer peer) {
     List<Member> members = effective().members();
     int slot = 0;
@@ -206,27 +217,29 @@ final class MembershipLog {
     return slot;
   }
 
-  /** Whether its votes, rounds and acknowledgements count (identity 13). */
+  /** Returns whether the effective membership includes this exact incarnation (identity 13). */
   boolean counts(Peer peer) {
     return effective().names(peer);
   }
 
-  /** Whether the membership in force counts this directory. */
+  /** Returns whether this replica is a voter in the effective membership. */
   boolean selfVotes() {
     return selfVotes;
   }
 
   /**
-   * Voters campaign, and who was one until a membership that may not be committed (protocol 25).
+   * Returns whether this replica may campaign. A departing voter may do so until its departure
+   * commits (protocol 25).
    *
-   * <p>Without the second: n1 of n1 n2 appends that n2 is the only voter, and restarts before n2
-   * has that entry. n2 needs the vote of n1, whose log is longer; and n1 would never ask.
+   * <p>Otherwise a group could deadlock. Suppose n1 appends an entry that leaves n2 as the only
+   * voter, and restarts before sending it. Then n2 still needs the vote of n1, which refuses
+   * because its log is longer, and n1 never campaigns.
    */
   boolean selfCampaigns() {
     return selfCampaigns;
   }
 
-  /** Whether it is the only voter: nobody else could be elected. */
+  /** Returns whether this replica is the only voter. */
   boolean selfDecidesAlone() {
     return selfDecidesAlone;
   }

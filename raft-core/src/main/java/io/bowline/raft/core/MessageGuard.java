@@ -7,12 +7,16 @@ import io.bowline.raft.model.Peer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses a message that would break an invariant here, or burn terms, before the term rule: the
- * words of other nodes are input, and may be wrong. Nothing of it is stored or acknowledged, and
- * its streams end with a warning that names both sides (durability P4).
+ * Validates peer messages before they can change the term. It rejects a message that would violate
+ * an invariant or exhaust the range of terms, so that a faulty peer cannot halt this replica. A
+ * rejected message is neither stored nor acknowledged, and the sender's streams close with a
+ * warning (protocol 16, durability P4).
  */
 final class MessageGuard {
-  /** No group holds so many elections while one of its members is away. */
+  /**
+   * The largest accepted term increase. No real group holds this many elections while a member is
+   * down.
+   */
   static final long MAX_TERM_STEP = 1L << 32;
 
   private final CoreState state;
@@ -21,7 +25,7 @@ final class MessageGuard {
     this.state = state;
   }
 
-  /** Whether nothing of that message counts. */
+  /** Returns whether the message is invalid, and closes the sender's streams if so. */
   boolean refuses(Message message, Peer sender) {
     String problem = problem(message, sender);
     if (problem == null) {
@@ -33,17 +37,17 @@ final class MessageGuard {
 
   private @Nullable String problem(Message message, Peer sender) {
     if (sender.equals(state.selfPeer())) {
-      return "it speaks in this node's own name, " + sender;
+      return "the sender uses this replica's own identity, " + sender;
     }
     if (message.term() < 0 || message.term() - state.term() > MAX_TERM_STEP) {
-      return "it speaks for term " + message.term() + ", and this node is in " + state.term();
+      return "implausible message term " + message.term() + "; the local term is " + state.term();
     }
     if (message.term() < state.term() || !speaksAsLeader(message)) {
       return null;
     }
     Peer leader = state.current().leader();
     if (message.term() == state.term() && leader != null && !leader.equals(sender)) {
-      return sender + " and " + leader + " both lead term " + state.term();
+      return sender + " and " + leader + " both claim to lead term " + state.term();
     }
     if (message instanceof Message.SnapshotChunk chunk) {
       return snapshotProblem(chunk, sender);
@@ -54,7 +58,7 @@ final class MessageGuard {
   }
 
   /**
-   * What it holds is committed: another entry there than the committed one cannot be (durability
+   * Checks that a snapshot's last entry does not contradict a locally committed one (durability
    * P4).
    */
   private @Nullable String snapshotProblem(Message.SnapshotChunk chunk, Peer sender) {
@@ -80,10 +84,15 @@ final class MessageGuard {
     EntryBatch entries = append.entries();
     EntryId prev = append.prev();
     if (!isWellFormed(append)) {
-      return "its entries " + entries + " do not follow " + prev + " in term " + append.term();
+      return "the received entries "
+          + entries
+          + " do not follow "
+          + prev
+          + " in term "
+          + append.term();
     }
     if (!state.log.terms().holds(prev)) {
-      return null; // it is told where the logs part
+      return null; // an ordinary log mismatch, which the follower rejects
     }
     long behindLast = state.log.lastIndex() + 1;
     long first =
@@ -91,7 +100,7 @@ final class MessageGuard {
             ? behindLast
             : state.log.terms().firstNew(entries.termRuns());
     if (first > entries.lastIndex()) {
-      return null; // all of it is here
+      return null; // all entries are duplicates
     }
     if (first <= state.commitIndex()) {
       String problem =
@@ -109,11 +118,17 @@ final class MessageGuard {
     long time = entries.timeAt(first);
     long timeBefore = state.log.timeAt(first - 1);
     return time < timeBefore || entries.lastTime() > Message.MAX_NUMBER
-        ? "the time of its entry " + first + " is " + time + " ns, before it was " + timeBefore
+        ? "invalid replicated time: entry "
+            + first
+            + " has "
+            + time
+            + " ns, and its predecessor has "
+            + timeBefore
+            + " ns"
         : null;
   }
 
-  /** Only a leader says such a thing. */
+  /** Returns whether only a leader sends this type of message. */
   static boolean speaksAsLeader(Message message) {
     return message instanceof Message.AppendEntries
         || message instanceof Message.Heartbeat

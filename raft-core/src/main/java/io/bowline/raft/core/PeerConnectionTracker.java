@@ -11,7 +11,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections to others: who answers where it is dialled, whose is open, which was reset last.
+ * Tracks which peers are connected, which replica answers under each node ID, and the latest stream
+ * reset.
  */
 final class PeerConnectionTracker {
   private final Set<Peer> connected = new LinkedHashSet<>();
@@ -31,17 +32,17 @@ final class PeerConnectionTracker {
     }
   }
 
-  /** The directory that answers under that id; null if none does. */
+  /** Returns the replica that completed a handshake under this node ID, or null. */
   @Nullable ReplicaInfo met(NodeId id) {
     return met.get(id);
   }
 
-  /** Whether the connection to that id has ended, and there is no new one. */
+  /** Returns whether the connection to the node has closed and not been replaced. */
   boolean isLost(NodeId id) {
     return lost.contains(id);
   }
 
-  /** Who is no member any more is not looked after. */
+  /** Discards the connection state of former members. */
   void keepOnly(Predicate<Peer> members, Membership inForce) {
     lost.removeIf(id -> inForce.members().stream().noneMatch(member -> member.id().equals(id)));
     connected.removeIf(members.negate());
@@ -55,7 +56,10 @@ final class PeerConnectionTracker {
     return connected.contains(peer);
   }
 
-  /** Whether that is worth an effect: many of one peer's messages may wait here. */
+  /**
+   * Marks a peer as disconnected. Returns false if this repeats the last reset within {@code pause}
+   * nanoseconds, as happens when several bad messages are queued.
+   */
   boolean reset(Peer peer, long now, long pause) {
     connected.remove(peer);
     boolean again = peer.equals(resetLast) && now - resetAt < pause;

@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * An operator's change of the membership while a leader works on it: who waits for it and how long,
- * and what was said of it so far. It may take three entries: learners, a joint configuration, its
- * end.
+ * A requested membership change while the leader works on it: its callers, their deadlines, and its
+ * progress. A change takes up to three entries: new learners, the joint configuration, and the
+ * final configuration.
  */
 final class PendingMembershipChange {
-  /** An answer that is lost is asked for again, but not without end. */
+  /** Limits how many retries of the same request can wait at once. */
   private static final int MOST_CALLERS = 16;
 
   private record Caller(long ticket, long deadlineNanos) {}
@@ -29,20 +29,20 @@ final class PendingMembershipChange {
   private final long beganAt;
   private final List<Caller> callers = new ArrayList<>();
 
-  /** What each learner had been sent when this wish began to wait for it. */
+  /** Bytes already sent to each learner when this change started waiting for it. */
   private final Map<Peer, Long> sentBefore = new LinkedHashMap<>();
 
   private final List<ProspectiveMember> sought = new ArrayList<>();
 
-  /** The newest round that had begun when a caller came. */
+  /** The latest heartbeat round at the time the last caller arrived. */
   private long round;
 
   private boolean hasAppended;
   private List<CatchUp> progress = List.of();
 
-  /** Why it is not done yet: what a caller hears whose time is over. */
+  /** Why the change is currently blocked. A caller that times out receives this refusal. */
   private Refused waitsFor =
-      new Refused(Reason.NOT_READY, "the leader has just been elected: ask again");
+      new Refused(Reason.NOT_READY, "the leader has just been elected: retry shortly");
 
   private long waitsSince;
 
@@ -55,7 +55,10 @@ final class PendingMembershipChange {
     add(asked, round);
   }
 
-  /** FNV-1a of its text. If another version hashes otherwise, a repetition ends as a conflict. */
+  /**
+   * Returns the FNV-1a hash of the changes' text form. Membership entries store it, so a retry on a
+   * release that hashes differently ends as a conflict.
+   */
   private static long hash(List<MemberChange> changes) {
     String text = changes.toString();
     long hash = 0xcbf29ce484222325L;
@@ -69,9 +72,12 @@ final class PendingMembershipChange {
     return asked;
   }
 
-  // ---- who waits
+  // ---- callers
 
-  /** The same wish again waits with the first one; whether it is the same. */
+  /**
+   * Adds a caller that repeats this request. Returns false if the request differs or too many are
+   * waiting.
+   */
   boolean joins(Input.ChangeMembers again, long newestRound) {
     boolean isSame =
         again.changes().equals(asked.changes())
@@ -92,7 +98,9 @@ final class PendingMembershipChange {
     round = newestRound;
   }
 
-  /** Tells those whose time is over, and the others how far it is; whether anybody still waits. */
+  /**
+   * Answers callers that have timed out and sends progress to the rest. Returns whether any remain.
+   */
   boolean isStillWanted(MembershipOutcome ifLate) {
     for (Caller caller : List.copyOf(callers)) {
       if (state.now() >= caller.deadlineNanos()) {
@@ -112,14 +120,18 @@ final class PendingMembershipChange {
     }
   }
 
-  // ---- its steps in the log (protocol 23)
+  // ---- the change's log entries (protocol 23)
 
-  /** Whether the membership in force is a step of this wish, by whichever leader. */
+  /** Returns whether the effective membership is a step of this change, appended by any leader. */
   boolean isUnderWay() {
     return isStepOf(asked.readIndex());
   }
 
-  /** A caller that has read the last step of a wish, and has the same one, wants it once more. */
+  /**
+   * Returns whether the effective membership belongs to this change as requested at {@code
+   * readIndex}. A caller that had already seen the final step is making a new request, not
+   * retrying.
+   */
   private boolean isStepOf(long readIndex) {
     Origin origin = origin();
     long index = state.members.effectiveIndex();
@@ -132,7 +144,7 @@ final class PendingMembershipChange {
     return state.members.effective().origin();
   }
 
-  /** Of a step that this leader appends now. */
+  /** Returns the origin to store in the entry that the leader is about to append. */
   Origin nextStep(boolean isLast) {
     hasAppended = true;
     progress = List.of();
@@ -140,16 +152,19 @@ final class PendingMembershipChange {
   }
 
   /**
-   * Whether this node is known to have led since the wish came: one that was replaced does not know
-   * what is true by now (thesis §6.4).
+   * Returns whether leadership was confirmed after the request arrived, by an entry or a heartbeat
+   * round. A deposed leader could otherwise report success from a stale membership (thesis §6.4).
    */
   boolean isConfirmed(long agreedRound) {
     return hasAppended || agreedRound > round;
   }
 
-  // ---- what it waits for
+  // ---- waiting
 
-  /** Notes why it waits; says for how long it has waited for such a thing. */
+  /**
+   * Records why the change is blocked, and returns for how many nanoseconds that reason has
+   * applied.
+   */
   long waits(Refused why) {
     if (why.reason() != waitsFor.reason()) {
       waitsSince = state.now();
@@ -162,7 +177,7 @@ final class PendingMembershipChange {
     return waitsFor;
   }
 
-  /** They are dialled until the wish ends. */
+  /** Asks the runtime to connect to these nodes until the change ends. */
   void lookFor(List<ProspectiveMember> nodes) {
     List<ProspectiveMember> more = nodes.stream().filter(node -> !sought.contains(node)).toList();
     if (!more.isEmpty()) {
@@ -171,7 +186,7 @@ final class PendingMembershipChange {
     }
   }
 
-  /** It waits for these learners; how far each is. */
+  /** Records and returns the progress of the learners for which the change is waiting. */
   List<CatchUp> watch(List<FollowerProgress> learners) {
     progress = learners.stream().map(this::catchUp).toList();
     return progress;

@@ -10,23 +10,33 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * The rest of a group (protocol 36): when a leader offers one, and to whom. Only timers depend on
- * it: a node that rests in error is a slow node, which Raft bears.
+ * Decides when an idle group stops its heartbeats and election timers (protocol 36). The leader
+ * offers to quiesce once all reachable members have applied the entire log, and stops its own timer
+ * after they all accept.
+ *
+ * <p>Quiescence affects only timers, never safety: to Raft, a node that quiesces by mistake is
+ * merely slow.
  */
 final class Quiescence {
   private final CoreState state;
   private final Replicator replicator;
 
-  /** Those who were offered the rest, and have not agreed yet. */
+  /** Followers that have not yet accepted the offer to quiesce. */
   private final Set<Peer> asked = new LinkedHashSet<>();
 
-  /** The round of the offer; 0 while there is none. */
+  /** The heartbeat round that identifies the current offer, or 0 if there is none. */
   private long round;
 
-  /** That of the offer before: a member must have answered a later one. */
+  /**
+   * The round of the previous offer. Followers must acknowledge a later round before the next
+   * offer.
+   */
   private long offeredLast;
 
-  /** Calls put it off, and an offer that was given up; an election does not. */
+  /**
+   * The earliest time for an offer. Client requests and failed offers postpone it; elections do
+   * not.
+   */
   private long notBefore = Long.MIN_VALUE;
 
   Quiescence(CoreState state, Replicator replicator) {
@@ -34,7 +44,10 @@ final class Quiescence {
     this.replicator = replicator;
   }
 
-  /** Everything is, but time, figures and the answers that a quiet leader gets anyway. */
+  /**
+   * Returns whether an input wakes the group. All do, except timers, progress reports and the
+   * replies that an idle leader receives anyway.
+   */
   static boolean isEndedBy(Input input) {
     if (input instanceof Input.Receive in) {
       return !(in.message() instanceof Message.HeartbeatReply
@@ -46,7 +59,7 @@ final class Quiescence {
         || input instanceof Input.Compacted);
   }
 
-  /** More of these may follow soon. */
+  /** Returns whether an input comes from a client, which suggests that more will follow. */
   static boolean isCall(Input input) {
     return input instanceof Input.Propose
         || input instanceof Input.Read
@@ -56,7 +69,8 @@ final class Quiescence {
   }
 
   /**
-   * A follower's part: only with all of the log, and nothing that a leader would have to hear of.
+   * Accepts an offer to quiesce if this follower is healthy and has the entire log. Returns whether
+   * it did.
    */
   static boolean agrees(CoreState state, Message.Rest offer, Peer leader) {
     boolean agrees =
@@ -71,7 +85,10 @@ final class Quiescence {
     return agrees;
   }
 
-  /** Whether this node's log ends there, committed and durable, and nothing is amiss with it. */
+  /**
+   * Returns whether this replica is healthy and its log ends at {@code last}, committed and
+   * durable.
+   */
   private static boolean isAllHere(CoreState state, long last) {
     return state.log.lastIndex() == last
         && state.commitIndex() == last
@@ -86,10 +103,11 @@ final class Quiescence {
   }
 
   /**
-   * In place of a heartbeat, if it is time for it and all who are there have all; one that is not
-   * agreed by now is given up.
+   * Offers to quiesce instead of sending a heartbeat, if the group is idle and all reachable
+   * members are up to date. Abandons an earlier offer that is still open.
    *
-   * @param next the newest round
+   * @param next the latest heartbeat round
+   * @return whether an offer was made
    */
   boolean offer(long next, boolean nothingWaits) {
     long last = state.log.lastIndex();
@@ -125,13 +143,19 @@ final class Quiescence {
     return true;
   }
 
-  /** One that is not comes back on a new connection, which ends the rest. */
+  /**
+   * Returns whether a follower is reachable. Others can be ignored, because reconnecting wakes the
+   * group.
+   */
   private boolean isThere(FollowerProgress peer) {
     return replicator.isAlive(peer.peer())
         || (state.streams.isConnected(peer.peer()) && !state.streams.isLost(peer.peer().id()));
   }
 
-  /** Not the leadership either (protocol 29). */
+  /**
+   * Returns whether a follower is healthy, up to date, and not due to take over by priority
+   * (protocol 29).
+   */
   private boolean needsNothing(FollowerProgress peer) {
     Membership members = state.members.effective();
     Member other = members.member(peer.peer());
@@ -151,7 +175,10 @@ final class Quiescence {
     }
   }
 
-  /** It counts as an answered heartbeat does, but confirms no read and promises nothing. */
+  /**
+   * Counts a coalesced heartbeat as contact for check-quorum. It confirms no read and grants no
+   * lease.
+   */
   void heard(Input.Heard heard) {
     for (FollowerProgress peer : replicator.bySlot()) {
       if (round != 0 && peer != null && peer.peer().id().equals(heard.member())) {
@@ -160,7 +187,7 @@ final class Quiescence {
     }
   }
 
-  /** Whether there was an offer; there is none now. */
+  /** Wakes the group or withdraws an open offer. Returns whether there was either to do. */
   boolean end(boolean putsOff) {
     boolean wasOffered = round != 0;
     if (wasOffered) {
@@ -172,7 +199,10 @@ final class Quiescence {
     return wasOffered;
   }
 
-  /** Heartbeats of the groups of one host are due together, and so leave in one message. */
+  /**
+   * Returns the next heartbeat time. Groups that can quiesce align it to a multiple of the
+   * interval, so that a host can send their heartbeats in one message.
+   */
   long nextBeatAt() {
     long interval = state.config.heartbeatNanos();
     return state.now()

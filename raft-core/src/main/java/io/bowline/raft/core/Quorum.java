@@ -7,11 +7,12 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Majorities, and in a joint configuration both of them (§5.2, §6). Arrays are by the position of a
- * member in {@link Membership#members}; what stands there for a learner is not looked at.
+ * Quorum arithmetic. A quorum is a majority of the voters or, in a joint configuration, a majority
+ * of both the old and the new voters (§5.2, §6). Arrays are indexed by position in {@link
+ * Membership#members}; the values of learners are ignored.
  */
 final class Quorum {
-  /** How an election stands. */
+  /** The state of an election. */
   enum Verdict {
     PENDING,
     WON,
@@ -25,8 +26,8 @@ final class Quorum {
   private Quorum() {}
 
   /**
-   * The highest value that a quorum has reached: of match indexes what may be committed (§5.3), of
-   * answered rounds the newest that is confirmed, of times when a quorum was last heard.
+   * Returns the highest value that a quorum has reached. Used for match indexes (§5.3), heartbeat
+   * rounds, contact times and lease expiries.
    */
   static long agreedIndex(Membership membership, long[] values) {
     return agreedIndex(membership.members(), values);
@@ -37,7 +38,10 @@ final class Quorum {
     return isJoint(members) ? Math.min(incoming, majorityIndex(members, true, values)) : incoming;
   }
 
-  /** The highest value that a majority of one set has reached; an empty set agrees to anything. */
+  /**
+   * Returns the highest value reached by a majority of one voter set, or {@code Long.MAX_VALUE} if
+   * the set is empty.
+   */
   private static long majorityIndex(List<Member> members, boolean outgoing, long[] values) {
     int majority = majority(members, outgoing);
     long best = Long.MIN_VALUE;
@@ -57,7 +61,7 @@ final class Quorum {
     return majority == 0 ? Long.MAX_VALUE : best;
   }
 
-  /** Whether those of which that is true are a quorum. */
+  /** Returns whether the members that satisfy the predicate form a quorum. */
   static boolean isReached(Membership membership, Predicate<Peer> counts) {
     List<Member> members = membership.members();
     byte[] votes = new byte[members.size()];
@@ -68,7 +72,10 @@ final class Quorum {
     return vote(members, votes) == Verdict.WON;
   }
 
-  /** How the votes stand: won with both majorities, lost as soon as one is out of reach. */
+  /**
+   * Tallies votes. A joint election is won with both majorities, and lost once either is
+   * impossible.
+   */
   static Verdict vote(Membership membership, byte[] votes) {
     return vote(membership.members(), votes);
   }
@@ -87,7 +94,7 @@ final class Quorum {
     return incoming == Verdict.LOST || outgoing == Verdict.LOST ? Verdict.LOST : Verdict.PENDING;
   }
 
-  /** How the votes of one set stand; an empty set is won. */
+  /** Tallies the votes of one voter set. An empty set counts as won. */
   private static Verdict majorityVote(List<Member> members, boolean outgoing, byte[] votes) {
     int yes = 0;
     int open = 0;

@@ -12,11 +12,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's part in one group, as a function: same inputs, same effects. Routes inputs, holds the
- * rules for all servers, changes roles, answers votes. One thread at a time.
+ * The Raft protocol for one replica, as a deterministic state machine: {@link #step} turns an
+ * {@link Input} into {@link Effect}s. This class applies the rules for all servers, answers vote
+ * requests, and passes other inputs to the current {@link Role}.
  *
- * <p>It has no clock, thread, disk or network, so any run can be repeated from its inputs. The
- * cost: the runtime has to feed back all that happens, such as each write that has become durable.
+ * <p>The core has no clock, threads, disk or network, so its inputs and random seed reproduce any
+ * run. In return, the runtime must report every event, such as each write that becomes durable.
+ *
+ * <p>Owned by the Raft stage. Not thread-safe.
  */
 public final class RaftCore {
   private final CoreState state;
@@ -27,7 +30,8 @@ public final class RaftCore {
   private boolean started;
 
   /**
-   * A node as it was recovered; its whole log is durable (durability D-h).
+   * Creates a core from recovered state without a snapshot. The entire log must be durable
+   * (durability D-h).
    *
    * @param founding the membership at index 0, with all incarnations; later ones are in the log
    */
@@ -37,9 +41,10 @@ public final class RaftCore {
   }
 
   /**
-   * The same, with a snapshot.
+   * Creates a core from recovered state. The entire log must be durable.
    *
-   * @param snapshot the newest one; the log holds its last entry, or begins behind it
+   * @param snapshot the newest snapshot, or null; the log contains its last entry or starts after
+   *     it
    */
   public RaftCore(
       CoreConfig config,
@@ -56,16 +61,17 @@ public final class RaftCore {
   }
 
   /**
-   * Takes one input and adds its effects to the list, in the order in which they must start.
+   * Processes one input and appends its effects to the list, in the order in which they must start.
    *
-   * @return up to there this node's own log is durable, as its entries are now (durability O3)
+   * @param nowNanos the current time on a monotonic clock
+   * @return the index up to which the current contents of the local log are durable (durability O3)
    */
   public long step(Input input, long nowNanos, List<Effect> effects) {
     state.begin(nowNanos, effects);
     if (!started) {
       started = true;
       state.promise.afterStart();
-      role = new Follower(state, null); // its patience begins now
+      role = new Follower(state, null); // start the election timer now
     }
     if (state.config.mayRest() && Quiescence.isEndedBy(input)) {
       role.stir(Quiescence.isCall(input));
@@ -109,7 +115,7 @@ public final class RaftCore {
     return state.disk.durableIndex();
   }
 
-  /** Snapshots, connections, the disk's troubles, the membership and the leadership. */
+  /** Handles the less frequent inputs: snapshots, connections, disk problems and administration. */
   private void seldom(Input input) {
     if (input instanceof Input.Compacted in) {
       state.log.terms().forgetTo(in.index());
@@ -118,13 +124,14 @@ public final class RaftCore {
     } else if (input instanceof Input.SnapshotStored in) {
       stored(in);
     } else if (input instanceof Input.SnapshotReceived in) {
-      if (role instanceof Follower follower && !state.disk.hasFailed()) { // others need none
+      // only followers install snapshots
+      if (role instanceof Follower follower && !state.disk.hasFailed()) {
         follower.received(in);
       }
     } else if (input instanceof Input.StateLost in) {
       state.lostState(in.lost());
       if (in.lost() && !(role instanceof Follower)) {
-        become(new Follower(state, null)); // a node without state serves nobody
+        become(new Follower(state, null)); // a node without state cannot lead
       }
     } else if (input instanceof Input.Connected in) {
       state.streams.connected(in.peer());
@@ -135,7 +142,7 @@ public final class RaftCore {
       state.disk.room(in.available(), state.now());
       become(role.diskSpace(in.available()));
     } else if (input instanceof Input.WriteFailed) {
-      state.disk.fail(); // no promise, no vote, no commit from now on (durability D-e)
+      state.disk.fail(); // no more acknowledgements, votes or commits (durability D-e)
       become(new Follower(state, null));
     } else if (input instanceof Input.ChangeMembers in) {
       requests.change(in, role);
@@ -160,11 +167,14 @@ public final class RaftCore {
       state.members.selfIsRemoved();
       become(new Follower(state, null));
     } else {
-      throw new AssertionError("no rule for input " + input);
+      throw new AssertionError("unhandled input " + input);
     }
   }
 
-  /** protocol 39. Without both guards each start would cost a leader that lives. */
+  /**
+   * Campaigns immediately if this node is the voter selected for startup. Requires pre-vote and
+   * check-quorum, because each restart could otherwise depose a healthy leader (protocol 39).
+   */
   private void drawn(int lot) {
     if (state.config.preVote()
         && state.config.checkQuorum()
@@ -175,7 +185,7 @@ public final class RaftCore {
     }
   }
 
-  /** A picture of this node now. */
+  /** Returns an immutable copy of the current state. */
   public CoreStatus status() {
     return new CoreStatus(
         state.self(),
@@ -195,38 +205,40 @@ public final class RaftCore {
 
   // ---- messages
 
-  /** Figure 2, "Rules for Servers", from top to bottom. */
+  /**
+   * Validates a message, applies the term rules, and dispatches it (Figure 2, "Rules for Servers").
+   */
   private void receive(Message message, Peer sender) {
     if (isOfRemoved(message, sender) || guard.refuses(message, sender)) {
       return;
     }
     boolean asks = message instanceof Message.PreVote || message instanceof Message.RequestVote;
-    if (asks
-        && state.promise.binds()) { // whatever its flag or this node's settings say (protocol 31)
+    if (asks && state.promise.binds()) { // a lease grant blocks even transfers (protocol 31)
       return;
     }
-    if (message instanceof Message.PreVote ask) { // asks about a term, claims none
+    if (message instanceof Message.PreVote ask) { // a pre-vote never changes the term
       answerPreVote(ask, sender);
       return;
     }
-    if (message instanceof Message.PreVoteReply reply && reply.granted()) { // nobody is there yet
+    // its term has not started yet
+    if (message instanceof Message.PreVoteReply reply && reply.granted()) {
       become(role.receive(reply, sender));
       return;
     }
     if (message instanceof Message.RequestVote ask && isDisruptive(ask.transfer())) {
       return;
     }
-    if (message.term() > state.term()) { // all servers, §5.1
+    if (message.term() > state.term()) { // adopt the higher term (§5.1)
       if (message instanceof Message.RequestVote ask && !ask.transfer()) {
         state.backoff.election();
       }
       enterTerm(message.term(), MessageGuard.speaksAsLeader(message) ? sender : null);
     }
-    if (message.term() < state.term()) { // receivers' first rule, §5.1
+    if (message.term() < state.term()) { // reject a stale term (§5.1)
       answerStale(message, sender);
       return;
     }
-    // From here on the message speaks for the current term.
+    // From here on, the message belongs to the current term.
     if (message instanceof Message.AppendEntries append) {
       follow(sender).append(append, sender);
     } else if (message instanceof Message.SnapshotChunk chunk) {
@@ -250,7 +262,9 @@ public final class RaftCore {
   }
 
   /**
-   * identity 14; but the last words of a leader that has removed itself may come behind the proof.
+   * Returns whether to ignore a message because its sender was removed (identity 14). A leader that
+   * removed itself is exempt for TimeoutNow and Release, which may arrive after the removal
+   * commits.
    */
   private boolean isOfRemoved(Message message, Peer sender) {
     return state.members.isRemoved(sender)
@@ -259,7 +273,7 @@ public final class RaftCore {
             && sender.equals(state.current().leader()));
   }
 
-  /** A message of this term's leader: a node that is no follower yet becomes one (§5.2). */
+  /** Accepts the sender as this term's leader, becoming a follower if necessary (§5.2). */
   private Follower follow(Peer leader) {
     state.current().leads(leader);
     if (!(role instanceof Follower)) {
@@ -271,16 +285,18 @@ public final class RaftCore {
   }
 
   /**
-   * Thesis §4.2.3: a removed or cut off server must not depose a healthy leader.
-   *
-   * <p>Without the rule: a node is cut off from the leader alone, and asks the others for votes in
-   * a higher term. They would enter that term, and the leader that serves them all would step down.
+   * Returns whether to ignore a vote request because this node has a live leader (thesis §4.2.3).
+   * Otherwise a node that was removed, or that cannot reach the leader, could raise the other
+   * nodes' terms and depose a healthy leader. Leadership transfers are exempt.
    */
   private boolean isDisruptive(boolean transfer) {
     return !transfer && state.config.checkQuorum() && role.hearsLeader();
   }
 
-  /** Thesis §9.6: yes, if the vote would be given; neither term nor vote change. */
+  /**
+   * Grants a pre-vote if this node would grant the real vote. Changes neither term nor vote (thesis
+   * §9.6).
+   */
   private void answerPreVote(Message.PreVote ask, Peer sender) {
     if (isDisruptive(false)) {
       return;
@@ -294,11 +310,12 @@ public final class RaftCore {
   }
 
   /**
-   * Figure 2, "RequestVote RPC". Any node may ask: the candidate decides whose votes it counts
-   * (identity 13).
+   * Grants at most one vote per term, and only to a candidate whose log is at least as up to date
+   * as the local one. A winner therefore has every committed entry (Figure 2, §5.4.1).
    *
-   * <p>Without that: a fourth voter was just added and has not yet received the entry that says so.
-   * If it refused to vote, and one of the other three is down, nobody could ever be elected.
+   * <p>The voter does not check membership; the candidate decides which votes count (identity 13).
+   * A newly added fourth voter may not have received its own membership entry yet. If it refused to
+   * vote while one other node was down, no leader could be elected.
    */
   private void answerVote(Message.RequestVote ask, Peer sender) {
     TermState term = state.current();
@@ -323,7 +340,10 @@ public final class RaftCore {
     }
   }
 
-  /** Tells whomever it would obey that its term is over (identity 14). */
+  /**
+   * Replies to a request from an older term with the current term, so that the sender steps down.
+   * The sender need not be a known member (identity 14).
+   */
   private void answerStale(Message message, Peer sender) {
     NodeId self = state.self();
     long term = state.term();
@@ -348,7 +368,7 @@ public final class RaftCore {
 
   // ---- roles
 
-  /** All servers, §5.1: a later term makes a follower of every role. */
+  /** Adopts a higher term, which turns any role into a follower (§5.1). */
   private void enterTerm(long term, @Nullable Peer leader) {
     state.enterTerm(term);
     if (leader != null) {
@@ -358,7 +378,10 @@ public final class RaftCore {
     become(waitsOn ? Follower.waitingOn(state, role) : new Follower(state, leader));
   }
 
-  /** The role that an input has led to, mostly the same; a new one may end as soon as it begins. */
+  /**
+   * Switches to the given role if it is a new one. Loops because a role may end as soon as it
+   * begins.
+   */
   private void become(Role next) {
     Role following = next;
     while (following != role) {

@@ -8,22 +8,26 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads that this member answers by an index which its leader confirms (protocol 33). One question
- * is under way for all of them; they wait for whoever leads, an election timeout at most.
+ * Obtains a read index from the leader for reads that this replica serves itself (protocol 33). One
+ * ReadIndex request covers all reads that were waiting when it was sent. Reads survive a leader
+ * change, and fail after one election timeout.
  *
- * <p>Without the numbers: the answer to an earlier question comes late, or twice. Its index is
- * older than a write that was acknowledged before the read came.
+ * <p>Requests are numbered so that a late or duplicate reply cannot serve a newer read. Its index
+ * could precede a write that was acknowledged before that read arrived.
  */
 final class ReadIndexRequests {
 
-  /** The answer to {@code question}, or to a later one, serves it. */
+  /** A batch of reads, with the ID of the first request whose reply may serve it. */
   private record Waiting(long ticket, int count, long question, long since) {}
 
   private final CoreState state;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
   private int count;
 
-  /** The number of the newest question; drawn at first, for an earlier process has had some too. */
+  /**
+   * ID of the latest request. It starts at a random value so that IDs from before a restart do not
+   * recur.
+   */
   private long asked = -1;
 
   private long askedIn;
@@ -46,10 +50,10 @@ final class ReadIndexRequests {
     waiting.add(new Waiting(read.ticket(), read.count(), asked + 1, state.now()));
   }
 
-  /** An answer of this term's leader. */
+  /** Handles a reply from the current term's leader. */
   void answered(Message.ReadIndexReply reply) {
     if (reply.question() > asked) {
-      return; // to an earlier process
+      return; // the request was sent before a restart
     }
     while (!waiting.isEmpty() && waiting.element().question() <= reply.question()) {
       state.ask(new Effect.ReadsReady(remove().ticket(), reply.index()));
@@ -65,7 +69,10 @@ final class ReadIndexRequests {
     return first;
   }
 
-  /** Behind each step. */
+  /**
+   * Passes reads to the local leader, expires them, or sends a request as needed. Called after
+   * every step.
+   */
   void goOn(Role role) {
     while (!waiting.isEmpty() && role instanceof Leader leader && leader.answersReads()) {
       Waiting first = remove();
@@ -94,9 +101,9 @@ final class ReadIndexRequests {
   private Refusal unconfirmed(@Nullable NodeId leader) {
     return new Refusal.Unconfirmed(
         (leader == null
-                ? state.self() + " has known no leader"
+                ? state.self() + " has had no leader"
                 : "'" + leader + "' has not answered " + state.self())
-            + " for an election timeout: ask another member");
+            + " for an election timeout: try another member");
   }
 
   long wakeAtNanos(Role role) {

@@ -8,25 +8,26 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Reads that wait for a heartbeat round which began after they came (thesis §6.4).
+ * Holds reads on the leader until a quorum acknowledges a heartbeat round that started after they
+ * arrived (thesis §6.4).
  *
- * <p>Without the rule: a majority answers round 7, then elects another leader, which commits a
- * write. A read that comes now and counts the answers to round 7 would miss that write.
+ * <p>An earlier round is not enough. A majority could acknowledge round 7 and then elect another
+ * leader, which commits a write. A later read that relied on round 7 would miss that write.
  */
 final class ReadQueue {
   private record Waiting(long ticket, int count, long round, long index) {}
 
-  /** A member that answers the reads itself (protocol 33). */
+  /** A ReadIndex request from a follower that serves the reads itself (protocol 33). */
   private record Asker(Peer member, long question) {}
 
-  /** More questions than that are dropped: their members ask again. */
+  /** ReadIndex requests beyond this limit are dropped, and their senders retry. */
   private static final int MOST_ASKERS = 1024;
 
   private final CoreState state;
   private final ArrayDeque<Waiting> asked = new ArrayDeque<>();
   private final ArrayDeque<Input.Read> unasked = new ArrayDeque<>();
 
-  /** Their tickets are made here, and are below 0. */
+  /** Follower requests by ticket. These tickets are negative, to avoid those of the runtime. */
   private final Map<Long, Asker> askers = new LinkedHashMap<>();
 
   private long lastAsker;
@@ -72,12 +73,16 @@ final class ReadQueue {
     return asked.isEmpty() && unasked.isEmpty();
   }
 
-  /** Whether somebody waits and no round is under way that would serve the next ones, too. */
+  /**
+   * Returns whether reads need a new round. While earlier reads await theirs, new ones accumulate.
+   */
   boolean wantsRound() {
     return asked.isEmpty() && !unasked.isEmpty();
   }
 
-  /** That round begins now; all reads that wait must see what is committed now. */
+  /**
+   * Assigns the new round to all reads that have none, with the commit index as their read index.
+   */
   void roundBegins(long round) {
     Invariant.ROUNDS_GROW.require(round > newestRound, round, newestRound);
     newestRound = round;
@@ -86,7 +91,7 @@ final class ReadQueue {
     }
   }
 
-  /** A quorum has answered that round or a later one. */
+  /** Releases the reads of all rounds up to the given one, which a quorum has acknowledged. */
   void confirmed(long round) {
     for (Waiting next = asked.peek(); next != null && next.round() <= round; next = asked.peek()) {
       asked.remove();
@@ -95,7 +100,10 @@ final class ReadQueue {
     }
   }
 
-  /** The only voter is its own quorum: a round would cost its learners a message for each read. */
+  /**
+   * Releases all reads on a sole voter. It is its own quorum, so a round would only burden its
+   * learners.
+   */
   void needNoRound() {
     confirmed(newestRound);
     for (Input.Read read = unasked.poll(); read != null; read = unasked.poll()) {
@@ -104,7 +112,10 @@ final class ReadQueue {
     }
   }
 
-  /** Members are told nothing: they ask whoever leads next. */
+  /**
+   * Refuses all local reads. Follower requests are dropped, because followers retry with the next
+   * leader.
+   */
   void refuseAll() {
     asked.removeIf(read -> askers.containsKey(read.ticket()));
     unasked.removeIf(read -> askers.containsKey(read.ticket()));

@@ -17,10 +17,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries that lead from a membership that is not joint to the one that is wished: a function
- * of the two. Who shall vote and is new is a learner first (thesis §4.2.1). Whoever changes the
- * voters goes by way of a joint configuration (§6), in which the old and the new majority have to
- * agree.
+ * Computes the entries that lead from a non-joint membership to a requested one, without side
+ * effects. A new voter first joins as a learner, so that it can catch up (thesis §4.2.1). Every
+ * change to the voter set passes through a joint configuration, which needs both the old and the
+ * new majority (§6).
  */
 final class ReconfigurationPlanner {
   private final Membership current;
@@ -32,37 +32,40 @@ final class ReconfigurationPlanner {
   }
 
   /**
-   * All changes at once, in their order.
+   * Plans the given changes, applied in order, as one reconfiguration.
    *
-   * @param met which directory answers under an id
+   * @param met returns the replica connected under a node ID, or null
    */
   static ReconfigurationPlanner of(
       Membership current, List<MemberChange> changes, Function<NodeId, @Nullable ReplicaInfo> met) {
     return new ReconfigurationPlanner(current, new TargetMembership(current, changes, met));
   }
 
-  // ---- what speaks against it
+  // ---- validation
 
-  /** Why nothing may be changed; null if it may. */
+  /** Returns why the change is invalid, or null if it is valid. */
   @Nullable Refused refused() {
     return wished.refused();
   }
 
-  /** What nobody asks who has read this membership, for it is so already; null if there is none. */
+  /**
+   * Returns a refusal if part of the change is already in effect, otherwise null. It applies only
+   * to a caller that has seen the current membership, and so is not retrying.
+   */
   @Nullable Refused mistake() {
     return wished.mistake();
   }
 
-  /** A refusal for want of a member's word, which may come yet; null if there is none. */
+  /** Returns a refusal caused by an unresponsive member, which may still reply, or null. */
   @Nullable Refused doubt() {
     return wished.doubt();
   }
 
   /**
-   * Who has to be met before anything follows.
+   * Returns the nodes that must complete a handshake before the change can proceed.
    *
-   * @param goesOn whether those that are members were added by this very wish: else another
-   *     directory may be meant
+   * @param goesOn whether this change has already added its learners; if not, an existing member
+   *     must respond too, because the caller may mean another incarnation
    */
   List<ProspectiveMember> sought(boolean goesOn) {
     return goesOn
@@ -70,7 +73,7 @@ final class ReconfigurationPlanner {
         : Stream.concat(wished.unmet().stream(), wished.silent().stream()).toList();
   }
 
-  /** Whether the wish is true already. */
+  /** Returns whether the current membership already equals the target. */
   boolean isTrue() {
     return refused() == null
         && doubt() == null
@@ -80,9 +83,9 @@ final class ReconfigurationPlanner {
         && wished.members().containsAll(current.members());
   }
 
-  // ---- what follows
+  // ---- planning
 
-  /** The voters when all is done. */
+  /** Returns the voters of the target membership. */
   List<Peer> voters() {
     return wished.members().stream()
         .filter(m -> m.role() == Role.VOTER)
@@ -90,7 +93,7 @@ final class ReconfigurationPlanner {
         .toList();
   }
 
-  /** Those of them that do not vote now. */
+  /** Returns the target voters that are not voters yet. */
   List<Peer> promoted() {
     return voters().stream().filter(peer -> !votesNow(peer)).toList();
   }
@@ -100,19 +103,24 @@ final class ReconfigurationPlanner {
     return member != null && member.role() == Role.VOTER;
   }
 
-  /** Whether some who shall vote are no members yet. */
+  /**
+   * Returns whether some target voters are not members yet, and must first be added as learners.
+   */
   boolean beginsWithLearners() {
     return !voters().stream().allMatch(current::names);
   }
 
-  /** Whether the voters stay as they are, so that one entry does it. */
+  /** Returns whether the voter set is unchanged, so that one entry suffices. */
   boolean isOneStep() {
     return promoted().isEmpty()
         && voters().size()
             == current.members().stream().filter(m -> m.role() == Role.VOTER).count();
   }
 
-  /** What is appended at that index: learners, a joint configuration, or all that is wished. */
+  /**
+   * Returns the membership to append at the index: new learners, a joint configuration, or the
+   * target.
+   */
   Membership next(long index, Origin origin) {
     boolean learnersFirst = beginsWithLearners();
     List<Member> members = learnersFirst ? withLearners() : towardsWished();
@@ -120,7 +128,10 @@ final class ReconfigurationPlanner {
     return new Membership(members, settings, removed(current, members, index), origin);
   }
 
-  /** A learner under the id of a new directory was an earlier attempt, and makes room. */
+  /**
+   * Adds the new voters as learners, replacing any learner that an earlier attempt left under the
+   * same ID.
+   */
   private List<Member> withLearners() {
     List<Member> members = new ArrayList<>(current.members());
     for (Member after : wished.members()) {
@@ -152,7 +163,9 @@ final class ReconfigurationPlanner {
     return members;
   }
 
-  /** What follows a joint configuration, at that index: its incoming voters decide alone (§6). */
+  /**
+   * Returns the membership that ends a joint configuration, keeping only its incoming voters (§6).
+   */
   static Membership finished(Membership joint, long index) {
     List<Member> members = new ArrayList<>();
     for (Member member : joint.members()) {
@@ -167,7 +180,7 @@ final class ReconfigurationPlanner {
     return new Membership(members, joint.settings(), removed(joint, members, index), last);
   }
 
-  /** identity 17: who is named no more stands in the record. */
+  /** Extends the list of removed incarnations, which can never be added again (identity 17). */
   private static List<Removal> removed(Membership before, List<Member> after, long index) {
     List<Removal> removed = new ArrayList<>(before.removed());
     for (Member member : before.members()) {
@@ -185,7 +198,8 @@ final class ReconfigurationPlanner {
   private static Peer named(Member member) {
     Peer peer = member.peer();
     if (peer == null) {
-      throw new IllegalArgumentException("a founded group's member has no directory: " + member);
+      throw new IllegalArgumentException(
+          "a member of a bootstrapped group has no incarnation: " + member);
     }
     return peer;
   }

@@ -2,5 +2,8 @@ package io.bowline.raft.core;
 
 import io.bowline.raft.model.Incarnation;
 
-/** A node's directory, as it describes it on the connection that is open to it now. */
+/**
+ * The incarnation and supported levels that a replica reported in its current connection's
+ * handshake.
+ */
 public record ReplicaInfo(Incarnation incarnation, int featureLevel, int applicationLevel) {}

@@ -1,12 +1,13 @@
 package io.bowline.raft.core;
 
 /**
- * Numbers the replications of this process, over all terms: a late answer names none but its own.
+ * Issues replication stream IDs that are unique across terms, so a late reply cannot match a new
+ * stream.
  */
 final class ReplicationIdGenerator {
   private int last;
 
-  /** One that no replication of this process has had. */
+  /** Returns an ID that this core has not used before. */
   int next() {
     return ++last;
   }

@@ -14,32 +14,38 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's peers: sends entries and snapshots to each, takes their answers, and computes how far
- * a majority agrees. {@link FollowerProgress} holds the state of one peer. Entries are sent by
- * range and never held here, so a slow peer costs no memory; the runtime may have to read them from
- * a file.
+ * Sends the leader's entries, snapshots and heartbeats to its followers, handles their replies, and
+ * computes how far a quorum has progressed. {@link FollowerProgress} holds the state of each
+ * follower.
+ *
+ * <p>This class handles only index ranges, so a slow follower retains no entries in memory. The
+ * runtime reads them from the log if necessary.
  */
 final class Replicator {
-  /** A first window that does not move for so many heartbeats, which its peer answers, is lost. */
+  /**
+   * The initial retransmission timeout for a follower that answers heartbeats but acknowledges no
+   * data.
+   */
   private static final int PATIENCE_IN_HEARTBEATS = 3;
 
   private static final int SILENCE_IN_ELECTION_TIMEOUTS = 3;
 
   private final CoreState state;
 
-  /** By the position in the membership in force; null where this node itself stands. */
+  /** Followers by position in the effective membership. The leader's own slot is null. */
   private @Nullable FollowerProgress[] slots = new FollowerProgress[0];
 
   private long[] values = new long[0];
   private int ownSlot;
 
-  /** For a leader's term. */
   Replicator(CoreState state) {
     this.state = state;
     membersChanged();
   }
 
-  /** Another membership is in force: who stays is known as before. */
+  /**
+   * Rebuilds the slots for a new effective membership, keeping the progress of remaining members.
+   */
   void membersChanged() {
     List<Member> members = state.members.effective().members();
     int replication = state.replications.next();
@@ -59,7 +65,7 @@ final class Replicator {
     values = new long[next.length];
   }
 
-  /** What is known of that directory; null if the membership does not name it. */
+  /** Returns a replica's progress, or null if it is not a follower in the effective membership. */
   @Nullable FollowerProgress peer(Peer directory) {
     for (FollowerProgress peer : slots) {
       if (peer != null && peer.peer().equals(directory)) {
@@ -69,16 +75,18 @@ final class Replicator {
     return null;
   }
 
-  /** By the position in the membership in force now; null where this node itself stands. */
+  /**
+   * Returns the followers by position in the effective membership. The leader's own slot is null.
+   */
   List<@Nullable FollowerProgress> bySlot() {
     return Arrays.asList(slots);
   }
 
-  // ---- out
+  // ---- sending
 
   /**
-   * A connection over which nothing is answered may be half open: it is dialled anew. Only one that
-   * was opened since, so that a peer which is down is not reset for ever.
+   * Resets connections on which heartbeats go unanswered, because they may be half-open. Each
+   * connection is reset only once, so a peer that is down causes no repeated resets (protocol 17).
    */
   void resetSilent() {
     long patience = SILENCE_IN_ELECTION_TIMEOUTS * state.config.electionTimeoutNanos();
@@ -88,15 +96,19 @@ final class Replicator {
           && state.now() - peer.answeredOrOpenedAt() >= patience) {
         state.reset(
             peer.peer(),
-            "it is connected and answers no heartbeat for " + patience / 1_000_000 + " ms",
+            "the peer is connected but has answered no heartbeat for "
+                + patience / 1_000_000
+                + " ms",
             true);
       }
     }
   }
 
   /**
-   * One round to all (thesis §6.2, §6.4); each is told what it may commit: only what it matched. A
-   * promise is asked of who has the membership in force: a start would keep less by an older one.
+   * Sends a heartbeat to every follower (thesis §6.2, §6.4). The commit index is capped at the
+   * follower's match index, so that it cannot commit a divergent entry. A lease is requested only
+   * from followers that have stored the effective membership, because a restarted follower honours
+   * only its stored lease bound.
    */
   void beat(long round, long leaseNanos) {
     for (FollowerProgress peer : slots) {
@@ -131,7 +143,10 @@ final class Replicator {
     }
   }
 
-  /** §7. A snapshot that the peer can go on from: with the log as it is here, or as it is there. */
+  /**
+   * Sends the next snapshot chunk (§7). The snapshot must reach the start of the leader's log and,
+   * if the follower has lost its state, the start of the follower's log too.
+   */
   private void sendPart(FollowerProgress peer) {
     SnapshotSendState part = peer.snapshot();
     if (part.maySend(state.now())) {
@@ -188,7 +203,7 @@ final class Replicator {
     sendTo(peer);
   }
 
-  // ---- in
+  // ---- replies
 
   void partSent(FollowerProgress peer, @Nullable SnapshotId sent) {
     if (sent != null) {
@@ -204,7 +219,10 @@ final class Replicator {
     }
   }
 
-  /** durability P6: whatever it matches. */
+  /**
+   * Schedules a snapshot for a follower that has lost its state, even if its log matches
+   * (durability P6).
+   */
   void lostState(FollowerProgress peer, Message.StateLostReply reply) {
     peer.snapshot().wanted(reply.atLeast(), state.now() + state.config.electionTimeoutNanos());
   }
@@ -227,7 +245,10 @@ final class Replicator {
     }
   }
 
-  /** §5.3: the follower's runs, newest first, tell where the logs part, often in one step. */
+  /**
+   * Chooses the next probe after a rejection. The follower's term runs, newest first, usually
+   * reveal where the logs diverge in one round trip (§5.3, protocol 8).
+   */
   private void probeBelow(FollowerProgress peer, List<TermRun> runs) {
     long common = state.log.terms().lastCommon(runs);
     if (common > 0 || runs.isEmpty()) {
@@ -241,7 +262,9 @@ final class Replicator {
         below > 0 ? FollowerProgress.State.PROBE_WITHOUT_ENTRIES : FollowerProgress.State.PROBE);
   }
 
-  /** It is alive: what waits or was lost on the way goes out again. */
+  /**
+   * Resumes pending or stalled sends after a heartbeat reply has shown that the follower is alive.
+   */
   void alive(FollowerProgress peer) {
     long patience = PATIENCE_IN_HEARTBEATS * state.config.heartbeatNanos();
     if (peer.isStalled(state.now(), patience)) {
@@ -253,8 +276,8 @@ final class Replicator {
   }
 
   /**
-   * protocol 7: a peer that is only slow has the window on its way, and would be slower still if it
-   * got all of that again. It refuses what follows the window if some of it was lost.
+   * Tests a stalled window with an empty append, which the follower rejects if earlier batches were
+   * lost. Resending the batches would further delay a follower that is merely slow (protocol 7).
    */
   private void stalled(FollowerProgress peer) {
     long last = peer.nextIndex() - 1;
@@ -267,9 +290,9 @@ final class Replicator {
     }
   }
 
-  // ---- what a change of the membership asks
+  // ---- queries for membership changes and transfers
 
-  /** Whether it has answered in the last election timeout, or is this node. */
+  /** Returns whether the replica is this node or has replied within the last election timeout. */
   boolean isAlive(Peer directory) {
     FollowerProgress peer = peer(directory);
     return peer == null
@@ -277,7 +300,9 @@ final class Replicator {
         : peer.isAlive(state.now(), state.config.electionTimeoutNanos());
   }
 
-  /** thesis §4.2.1: it would not hold up a majority that needs it. */
+  /**
+   * Returns whether a follower is current enough to vote without delaying commits (thesis §4.2.1).
+   */
   boolean isCaughtUp(Peer directory) {
     FollowerProgress peer = peer(directory);
     return peer != null
@@ -285,7 +310,10 @@ final class Replicator {
         && peer.isCaughtUp(state.log.lastIndex(), state.now(), state.config.electionTimeoutNanos());
   }
 
-  /** The voter that has most of the log, of those the most preferred; null if there is none. */
+  /**
+   * Returns the voter with the highest match index, breaking ties by priority, or null if there is
+   * none.
+   */
   @Nullable Peer successor() {
     List<Member> members = state.members.effective().members();
     FollowerProgress best = null;
@@ -305,7 +333,7 @@ final class Replicator {
     return best == null ? null : best.peer();
   }
 
-  // ---- what a quorum has reached; this node counts itself by what is durable and whole
+  // ---- quorum progress; the leader counts only its own durable entries
 
   long agreedIndex() {
     return agreed(FollowerProgress::matchIndex, state.disk.durableIndex(), 0);
@@ -316,8 +344,9 @@ final class Replicator {
   }
 
   /**
-   * When the newest round was sent that a quorum has answered: MAX_VALUE if there is no peer,
-   * MIN_VALUE if no quorum counts.
+   * Returns the send time of the latest heartbeat round that a quorum has acknowledged. The result
+   * is {@code Long.MAX_VALUE} for a sole voter, and {@code Long.MIN_VALUE} if no quorum can be
+   * counted.
    */
   long quorumContact() {
     return agreed(FollowerProgress::contact, Long.MAX_VALUE, Long.MIN_VALUE);

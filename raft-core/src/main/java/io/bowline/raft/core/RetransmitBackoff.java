@@ -1,14 +1,13 @@
 package io.bowline.raft.core;
 
 /**
- * How long an answer is waited for before what was sent counts as lost. A peer that hears its
- * leader and takes nothing, for its disk is full or stuck, gets the same again after growing
- * pauses.
+ * Exponential backoff for retransmissions. It limits the traffic to a follower that answers
+ * heartbeats but accepts no data, for example because its disk is full or stalled.
  */
 final class RetransmitBackoff {
   private static final int MOST_DOUBLINGS = 3;
 
-  /** How often in a row it was lost. */
+  /** The number of consecutive timeouts. */
   private int losses;
 
   boolean isOver(long waited, long first) {
@@ -19,7 +18,7 @@ final class RetransmitBackoff {
     losses++;
   }
 
-  /** The peer has taken something, or is connected anew. */
+  /** Resets the backoff after the follower accepts data or reconnects. */
   void begin() {
     losses = 0;
   }

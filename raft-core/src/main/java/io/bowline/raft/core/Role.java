@@ -7,9 +7,11 @@ import io.bowline.raft.model.Peer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The questions that follower, candidate and leader answer; the default is to ignore them. Its
- * state dies with it: a method that may end the role returns the next one, or itself, and nothing
- * of it runs after that.
+ * The behaviour of a follower, candidate or leader. A role ignores the events that it does not
+ * override.
+ *
+ * <p>A method that can end the role returns the next role, or {@code this} to continue. {@link
+ * RaftCore} discards an ended role together with its state, so nothing leaks into the next one.
  */
 sealed interface Role permits Follower, Candidate, Leader {
   /** No deadline. */
@@ -17,53 +19,58 @@ sealed interface Role permits Follower, Candidate, Leader {
 
   NodeRole name();
 
-  /** The leader of this term, as far as it is known. */
+  /** Returns the current term's leader, or null if it is unknown. */
   @Nullable NodeId leader();
 
-  /** Whether a leader is known to be in touch, so that nobody may disturb it (thesis §4.2.3). */
+  /**
+   * Returns whether a leader is known to be live, in which case candidates are ignored (thesis
+   * §4.2.3).
+   */
   boolean hearsLeader();
 
-  /** First thing in its life, once it is the role and others were told. */
+  /** Called once, after this role has become current and the change has been reported. */
   default Role begin() {
     return this;
   }
 
-  /** When it wants {@link #wake}. */
+  /** Returns when {@link #wake} is next due, or {@link #NEVER}. */
   long wakeAtNanos();
 
-  /** Time has passed, perhaps not enough of it. */
+  /** Handles the timer, which may fire before any deadline is due. */
   Role wake();
 
-  /** A message of this term; or a granted pre-vote, which is of none. */
+  /** Handles a message of the current term, or a granted pre-vote of any term. */
   default Role receive(Message message, Peer sender) {
     return this;
   }
 
-  /** Some writes have become durable. */
+  /** Called after writes have become durable. */
   default Role durable() {
     return this;
   }
 
-  /** While there is no room on the disk, the role must not append. */
+  /** Called when the disk fills up or has space again. A role must not append while it is full. */
   default Role diskSpace(boolean available) {
     return this;
   }
 
   default void connected(Peer peer) {}
 
-  /** Another directory answers under some id, or none any more. */
+  /** Called when the replica connected under some node ID changes or disconnects. */
   default void met() {}
 
   default void cancelChange() {}
 
-  /** Something has happened: a rest ends, and a call puts the next one off (protocol 36). */
+  /**
+   * Wakes the role from quiescence. A client request also restarts the idle period (protocol 36).
+   */
   default void stir(boolean isCall) {}
 
   default void heard(Input.Heard heard) {}
 
   default void leaderGone(Input.LeaderGone hint) {}
 
-  /** It has told another node that it would vote for it. */
+  /** Called after this node has granted a pre-vote to another candidate. */
   default void preVoted(Peer candidate) {}
 
   default void sent(Input.Sent sent) {}
@@ -72,10 +79,10 @@ sealed interface Role permits Follower, Candidate, Leader {
 
   default void sendFailed(Input.SendFailed failed) {}
 
-  /** Last thing in its life: a client that waits for it is told. */
+  /** Called once when the role ends, to answer the requests that still wait on it. */
   default void end() {}
 
-  /** When it asks for votes next, if nobody speaks. */
+  /** Returns when this node will start its next election if no message arrives. */
   default long campaignsAt() {
     return NEVER;
   }

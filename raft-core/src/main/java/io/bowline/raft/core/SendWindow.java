@@ -1,22 +1,22 @@
 package io.bowline.raft.core;
 
 /**
- * How many bytes may be on their way to one peer: what its line needs, and no more (protocol 35).
- * Heartbeats share the line, so the time that they take tells how long its queue is; the peer's
- * disk has no part in that time.
+ * Delay-based congestion control for the bytes in flight to one follower (protocol 35). Heartbeats
+ * share the network link with entries but do not wait for the follower's disk, so their round-trip
+ * time measures queueing on the link.
  *
- * <p>Without it: 16 MiB stand in the queue of a line of 10 Mbit/s. Each heartbeat waits behind them
- * for 13 s, and the follower that was catching up campaigns.
+ * <p>A fixed window of 16 MiB would delay each heartbeat by 13 s on a 10 Mbit/s link, and a
+ * follower that was catching up would start an election.
  */
 final class SendWindow {
   private static final long LEAST_BYTES = 64 << 10;
 
   private long bytes = LEAST_BYTES;
 
-  /** The shortest round trip: that of an empty line. */
+  /** The shortest round trip observed, in nanoseconds, taken as that of an idle link. */
   private long fastest = Long.MAX_VALUE;
 
-  /** How much longer the newest one took. */
+  /** How much longer than the shortest round trip the latest one took. */
   private long queued;
 
   private long halvedAt = Long.MIN_VALUE;
@@ -25,7 +25,10 @@ final class SendWindow {
     return bytes;
   }
 
-  /** For the next message; one that took all would leave the line idle until it is answered. */
+  /**
+   * Returns the byte limit for the next message. It is at most half the window, so that the link
+   * stays busy while an acknowledgement returns.
+   */
   long room(long inflight) {
     return Math.min(bytes / 2, bytes - inflight);
   }
@@ -34,7 +37,10 @@ final class SendWindow {
     return Math.min(config.heartbeatNanos(), config.electionTimeoutNanos() / 10);
   }
 
-  /** A heartbeat is answered. One that was sent before the last halving says nothing of that. */
+  /**
+   * Records a heartbeat's round trip, and halves the window if the delay is too high. A heartbeat
+   * sent before the last halving cannot cause another.
+   */
   void roundTrip(long sentAt, long now, CoreConfig config) {
     fastest = Math.min(fastest, now - sentAt);
     queued = now - sentAt - fastest;
@@ -45,10 +51,10 @@ final class SendWindow {
   }
 
   /**
-   * Of so many bytes on their way so many are answered: it doubles with each round trip in which it
-   * is used, while the line has no queue.
+   * Grows the window by the acknowledged bytes, which doubles it per round trip, as long as it is
+   * at least half used and the link is not congested.
    *
-   * @param silentFor since the newest heartbeat that the peer has answered was sent
+   * @param silentFor nanoseconds since the latest acknowledged heartbeat was sent
    */
   void answered(long inflight, long answered, long silentFor, CoreConfig config) {
     boolean isOverdue = silentFor - config.heartbeatNanos() - tolerated(config) > fastest;

@@ -4,43 +4,45 @@ import io.bowline.raft.model.SnapshotId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot on its way to one peer (protocol 22): one part at a time, and the next one begins
- * where the peer says. Entries go on beside it. What has arrived stays there, so this outlives
- * connections.
+ * The progress of a snapshot transfer to one follower (protocol 22). One chunk is in flight at a
+ * time, and each reply gives the next offset. Log replication may continue in parallel. The
+ * follower keeps received chunks, so the transfer resumes after a reconnection.
  */
 final class SnapshotSendState {
   private @Nullable SnapshotId id;
   private long offset;
 
-  /** Of all snapshots that went to this peer. */
+  /** Total bytes that the follower has acknowledged, across all snapshots. */
   private long storedBytes;
 
-  /** Whose part went out last. */
+  /** The snapshot to which the last sent chunk belongs. */
   private @Nullable SnapshotId sent;
 
-  /** The part is being read; then it is sent, and not answered. */
+  /** Whether the runtime is still reading the requested chunk. */
   private boolean asked;
 
   private boolean waits;
   private long waitsSince;
   private final RetransmitBackoff patience = new RetransmitBackoff();
 
-  /** The last part did not leave: a peer that cannot be reached costs no look into a file. */
+  /**
+   * Whether the last send failed. No more chunks are read until the follower replies or reconnects.
+   */
   private boolean unreached;
 
   private long retryAt = Long.MIN_VALUE;
 
-  /** The peer has lost its state: it needs one that holds at least that index. */
+  /** The index that the snapshot must cover, for a follower that has lost its state. */
   private long wanted;
 
   private long wantedUntil = Long.MIN_VALUE;
 
-  /** Which one the peer has begun to take; null if none. */
+  /** Returns the snapshot that the follower is receiving, or null. */
   @Nullable SnapshotId id() {
     return id;
   }
 
-  /** So much of it is there. */
+  /** Returns how many bytes of the snapshot the follower has stored. */
   long offset() {
     return offset;
   }
@@ -49,9 +51,9 @@ final class SnapshotSendState {
     return storedBytes;
   }
 
-  // ---- whether the peer has asked for one
+  // ---- snapshots requested by the follower
 
-  /** It says so again and again, as long as it needs it. */
+  /** Records a request for a snapshot. It expires unless the follower keeps repeating it. */
   void wanted(long atLeast, long untilNanos) {
     wanted = atLeast;
     wantedUntil = untilNanos;
@@ -65,7 +67,7 @@ final class SnapshotSendState {
     return wanted;
   }
 
-  // ---- parts
+  // ---- chunks
 
   boolean maySend(long now) {
     return !asked && !waits && !unreached && now >= retryAt;
@@ -89,9 +91,10 @@ final class SnapshotSendState {
   }
 
   /**
-   * An answer that brings no news is one of a peer that is busy: it is asked again later. One of
-   * another snapshot than was sent last is late: if it counted, parts of both would go out, and the
-   * peer, which keeps one of them, would begin anew with each.
+   * Records the offset in a follower's reply. A reply without progress means that the follower is
+   * busy, so the retry waits for the timeout. A reply about a different snapshot is stale and
+   * ignored. Otherwise chunks of two snapshots could alternate, and the follower would start over
+   * with each.
    */
   void has(SnapshotId of, long upTo) {
     if (of.equals(sent) && (!of.equals(id) || upTo != offset)) {
@@ -103,7 +106,10 @@ final class SnapshotSendState {
     }
   }
 
-  /** The peer is alive: what it has not answered for so long did not arrive. */
+  /**
+   * Handles a heartbeat reply. A chunk that is still unacknowledged after the timeout counts as
+   * lost.
+   */
   void alive(long now, long firstPatience) {
     unreached = false;
     if (waits && patience.isOver(now - waitsSince, firstPatience)) {
@@ -112,7 +118,7 @@ final class SnapshotSendState {
     }
   }
 
-  /** What is on its way belongs to a connection that is gone. */
+  /** Forgets the in-flight chunk and all retry delays after a reconnection. */
   void interrupted() {
     asked = false;
     waits = false;

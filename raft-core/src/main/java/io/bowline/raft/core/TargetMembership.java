@@ -19,9 +19,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Voters, learners and settings as they shall be after some changes, or why that cannot be. Each
- * change touches what it names and nothing else. {@link ReconfigurationPlanner} finds the way
- * there.
+ * Applies a list of changes to a membership, producing the target members and settings or a
+ * refusal. Each change affects only the fields that it names. {@link ReconfigurationPlanner}
+ * computes the intermediate steps.
  */
 final class TargetMembership {
   private final Membership current;
@@ -34,7 +34,7 @@ final class TargetMembership {
   private @Nullable Refused mistake;
   private @Nullable Refused doubt;
 
-  /** How many members there are for a while, beside all that are there now. */
+  /** The number of new members. They count toward the size limit before any old member leaves. */
   private int added;
 
   TargetMembership(
@@ -61,12 +61,12 @@ final class TargetMembership {
     return settings;
   }
 
-  /** The first new node whose directory is not known: what comes behind it was not looked at. */
+  /** Returns the first new node that is not connected, if any. Later changes were not evaluated. */
   List<ProspectiveMember> unmet() {
     return unmet;
   }
 
-  /** Members that are to be added, and do not answer. */
+  /** Returns the existing members that the request adds again and that do not respond. */
   List<ProspectiveMember> silent() {
     return silent;
   }
@@ -93,9 +93,9 @@ final class TargetMembership {
     } else if (change instanceof MemberChange.Demote demote) {
       change(demote.id(), this::demoted);
     } else if (change instanceof MemberChange.Remove remove) {
-      remove(remove.id(), Role.VOTER, "a learner: removeLearner removes it");
+      remove(remove.id(), Role.VOTER, "a learner: use removeLearner");
     } else if (change instanceof MemberChange.RemoveLearner remove) {
-      remove(remove.id(), Role.LEARNER, "a voter: remove removes it");
+      remove(remove.id(), Role.LEARNER, "a voter: use remove");
     } else if (change instanceof MemberChange.Replace replace) {
       replace(replace);
     } else if (change instanceof MemberChange.Move move) {
@@ -109,30 +109,37 @@ final class TargetMembership {
     } else if (change instanceof MemberChange.RaiseApplicationLevel to) {
       raise(settings.withLevels(settings.featureLevel(), to.level()));
     } else {
-      throw new AssertionError("no rule for change " + change);
+      throw new AssertionError("unhandled membership change " + change);
     }
   }
 
-  // ---- members that are there
+  // ---- existing members
 
   private List<Member> named(NodeId id) {
     return members.stream().filter(member -> member.id().equals(id)).toList();
   }
 
-  /** The one member of that id; null, and a refusal, if there is none or there are two. */
+  /**
+   * Returns the member with this ID. Records a refusal and returns null unless there is exactly
+   * one.
+   */
   private @Nullable Member only(NodeId id) {
     List<Member> named = named(id);
     if (named.isEmpty()) {
       refuse(Reason.UNKNOWN_MEMBER, unknown(id));
     } else if (named.size() > 1) {
       refuse(
-          Reason.ID_TAKEN, "'" + id + "' stands twice: end that by replace, or by removeLearner");
+          Reason.ID_TAKEN,
+          "'"
+              + id
+              + "' has an unfinished replacement: finish it with replace, or undo it with"
+              + " removeLearner");
     }
     return named.size() == 1 ? named.get(0) : null;
   }
 
   private String unknown(NodeId id) {
-    return "'" + id + "' is no member of " + current.members().stream().map(Member::id).toList();
+    return "'" + id + "' is not a member of " + current.members().stream().map(Member::id).toList();
   }
 
   private void change(NodeId id, UnaryOperator<Member> edit) {
@@ -144,14 +151,14 @@ final class TargetMembership {
 
   private Member demoted(Member member) {
     if (member.role() == Role.LEARNER) {
-      isSoAlready(Reason.WRONG_ROLE, "'" + member.id() + "' is a learner already");
+      isSoAlready(Reason.WRONG_ROLE, "'" + member.id() + "' is already a learner");
     }
     return member.as(Role.LEARNER);
   }
 
   private Member moved(Member member, String address) {
     if (member.address().equals(address)) {
-      isSoAlready(Reason.UNCHANGED, "'" + member.id() + "' is at " + address + " already");
+      isSoAlready(Reason.UNCHANGED, "'" + member.id() + "' is already at " + address);
     }
     requireFree(address, member.id());
     return member.at(address);
@@ -174,11 +181,11 @@ final class TargetMembership {
     }
   }
 
-  // ---- new directories
+  // ---- new replicas
 
   private void add(NodeId id, String address, Role role) {
     if (named(id).isEmpty() && current.member(id) != null) {
-      refuse(Reason.ID_TAKEN, "'" + id + "' goes and comes in one change: that is a replace");
+      refuse(Reason.ID_TAKEN, "cannot remove and add '" + id + "' in one change: use replace");
     } else if (named(id).isEmpty()) {
       bringIn(id, address, fresh -> fresh.as(role));
     } else {
@@ -206,21 +213,21 @@ final class TargetMembership {
           Reason.ID_TAKEN,
           "'"
               + id
-              + "' is the directory "
+              + "' is a member with incarnation "
               + member.incarnation()
-              + ", and "
+              + ", but incarnation "
               + there.incarnation()
               + " answers at "
               + address
               + ": replace it");
     }
     if (member.role() == Role.VOTER && role == Role.LEARNER) {
-      refuse(Reason.WRONG_ROLE, "'" + id + "' is a voter: demote makes a learner of it");
+      refuse(Reason.WRONG_ROLE, "'" + id + "' is a voter: use demote to make it a learner");
     }
     return member.as(role);
   }
 
-  /** The directory that answers there becomes a member, if it may. */
+  /** Adds the replica that is connected under this ID, if it is eligible. */
   private void bringIn(NodeId id, String address, UnaryOperator<Member> shape) {
     requireFree(address, id);
     if (current.members().size() + ++added > Membership.MAX_MEMBERS) {
@@ -228,7 +235,7 @@ final class TargetMembership {
           Reason.TOO_MANY,
           "a group has at most "
               + Membership.MAX_MEMBERS
-              + " members, also while it changes: remove one first");
+              + " members, even during a change: remove one first");
     }
     ReplicaInfo there = met.apply(id);
     if (there == null) {
@@ -246,13 +253,17 @@ final class TargetMembership {
           fresh.peer()
               + " was removed at index "
               + removedAt.getAsLong()
-              + ": stop it, and 'tools renew DIR' gives its directory a new incarnation and keeps its log");
+              + ": stop it and run 'tools renew DIR', which gives it a new incarnation "
+              + "and keeps its log");
     }
     requireAble(fresh, settings);
     members.add(shape.apply(fresh));
   }
 
-  /** Two directories of one id may share their address; two ids may not, not even for a while. */
+  /**
+   * Refuses an address that another node ID uses, even temporarily. Incarnations of one ID may
+   * share it.
+   */
   private void requireFree(String address, NodeId id) {
     Stream.concat(current.members().stream(), members.stream())
         .filter(member -> member.address().equals(address) && !member.id().equals(id))
@@ -287,16 +298,19 @@ final class TargetMembership {
           Reason.ID_TAKEN,
           "'"
               + replace.id()
-              + "' is a voter already, and takes nobody's place: remove '"
+              + "' is already a voter and cannot be a replacement: remove '"
               + replace.old()
-              + "'");
+              + "' instead");
     } else if (old != null) {
       add(replace.id(), replace.address(), old.role());
       members.remove(old);
     }
   }
 
-  /** identity 18: the new directory is all that the old one was. */
+  /**
+   * Replaces a member with a new incarnation, which inherits its role, priority and attributes
+   * (identity 18).
+   */
   private void renew(NodeId id, String address) {
     List<Member> named = named(id);
     if (named.isEmpty()) {
@@ -312,7 +326,8 @@ final class TargetMembership {
       refuse(
           Reason.SAME_DIRECTORY,
           old.peer()
-              + " still answers, and cannot take its own place: stop it and start a new directory, or give the new node another id");
+              + " still answers and cannot replace itself: restart it with an empty "
+              + "directory, or give the new node another ID");
     } else if (begun != null
         && (there == null || there.incarnation().equals(begun.incarnation()))) {
       requireFree(address, id);
@@ -324,7 +339,7 @@ final class TargetMembership {
     }
   }
 
-  // ---- the whole group
+  // ---- group settings
 
   private void set(GroupSettings next) {
     try {
@@ -337,7 +352,10 @@ final class TargetMembership {
     }
   }
 
-  /** By what each says now: what the record says of it may be of a version that it has left. */
+  /**
+   * Raises a level if every member supports it. The check uses current handshakes, because a member
+   * may have changed version since its levels were stored.
+   */
   private void raise(GroupSettings next) {
     if (next.featureLevel() < settings.featureLevel()
         || next.applicationLevel() < settings.applicationLevel()) {
@@ -345,7 +363,7 @@ final class TargetMembership {
           Reason.INVALID,
           "the group is at "
               + levels(settings.featureLevel(), settings.applicationLevel())
-              + ", and a level is never lowered");
+              + ", and levels cannot be lowered");
     } else if (!next.equals(settings)) {
       members.replaceAll(member -> ableNow(member, next));
       settings = next;
@@ -360,7 +378,7 @@ final class TargetMembership {
               Reason.TOO_OLD,
               "'"
                   + member.id()
-                  + "' does not answer, and may be of an older version: start it, or remove it");
+                  + "' does not answer and may run an older version: start it, or remove it");
       return member;
     }
     Member able = member.able(there.featureLevel(), there.applicationLevel());
@@ -375,11 +393,11 @@ final class TargetMembership {
           Reason.TOO_OLD,
           "'"
               + member.id()
-              + "' knows "
+              + "' supports "
               + levels(member.featureLevel(), member.applicationLevel())
-              + ", and the group needs "
+              + ", but the group needs "
               + levels(group.featureLevel(), group.applicationLevel())
-              + ": install a newer version there first");
+              + ": upgrade that node first");
     }
   }
 

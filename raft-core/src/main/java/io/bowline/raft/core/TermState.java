@@ -4,8 +4,8 @@ import io.bowline.raft.model.Peer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that belongs to one term, whichever roles this node plays in it. It dies with the term
- * (§5.1).
+ * The state of one term: the vote, the leader and the verified log prefix. It survives role changes
+ * within the term, and is replaced when the term changes (§5.1).
  */
 final class TermState {
   private final long number;
@@ -13,12 +13,12 @@ final class TermState {
   private boolean saved;
   private @Nullable Peer leader;
 
-  /** The replication of which an AppendEntries has matched last, and how far this term's have. */
+  /** ID of the replication stream on which an AppendEntries message last matched. */
   private int followedReplication;
 
   private long verified;
 
-  /** The last hint that the leader is gone which has counted. */
+  /** When the last hint of the leader's exit was accepted. */
   private long hintedAt = Long.MIN_VALUE;
 
   private long hintedConnection;
@@ -29,12 +29,12 @@ final class TermState {
     this.saved = saved;
   }
 
-  /** The term in which this process finds itself; its ballot is durable. */
+  /** Returns the state for the term and vote that were read from disk at startup. */
   static TermState recovered(long number, @Nullable Peer votedFor) {
     return new TermState(number, votedFor, true);
   }
 
-  /** A later term: nobody leads it yet, nobody has this node's vote, and the disk knows neither. */
+  /** Returns the state of a later term, which has no leader or vote and is not yet persisted. */
   TermState next(long later) {
     Invariant.TERM_GROWS.require(later > number, later, number);
     return new TermState(later, null, false);
@@ -60,30 +60,35 @@ final class TermState {
     votedFor = candidate;
   }
 
-  /** Whether a write was issued for all that the ballot says. */
+  /**
+   * Returns whether a write was issued for the current term and vote. It may not be durable yet.
+   */
   boolean isSaved() {
     return saved;
   }
 
-  /** Such a write is being issued. */
+  /** Records that a write of the term and vote is being issued. */
   void saved() {
     saved = true;
   }
 
   // ---- leader
 
-  /** As seen in whichever role; null if nobody was heard. */
+  /** Returns this term's leader, or null if none is known. */
   @Nullable Peer leader() {
     return leader;
   }
 
-  /** That one leads this term. */
+  /** Records this term's leader. */
   void leads(Peer peer) {
     Invariant.ONE_LEADER_PER_TERM.require(leader == null || leader.equals(peer), number, number);
     leader = peer;
   }
 
-  /** protocol 30: one hint counts in so long, and none of an older connection than one that has. */
+  /**
+   * Returns whether to act on a hint of the leader's exit. At most one hint counts per {@code
+   * pause}, and it must concern a newer connection than the last accepted one (protocol 30).
+   */
   boolean takesHint(long connection, long now, long pause) {
     if (connection <= hintedConnection || hintedAt > now - pause) {
       return false;
@@ -93,18 +98,20 @@ final class TermState {
     return true;
   }
 
-  // ---- what the leader was seen to agree with; a node that campaigned in vain follows it again
+  // ---- verified log prefix; kept here so that it survives a failed pre-vote
 
   int followedReplication() {
     return followedReplication;
   }
 
-  /** How far this log is known to be that of this term's leader. */
+  /** Returns the index up to which the local log is known to match the leader's. */
   long verified() {
     return verified;
   }
 
-  /** That replication has matched so far; a new one begins anew, also lower. */
+  /**
+   * Records a match up to the index. A new replication stream starts over and may lower the value.
+   */
   void verified(int replication, long index) {
     verified = replication == followedReplication ? Math.max(verified, index) : index;
     followedReplication = replication;

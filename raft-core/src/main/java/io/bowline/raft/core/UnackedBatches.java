@@ -1,6 +1,6 @@
 package io.bowline.raft.core;
 
-/** Batches of entries that wait for an answer, oldest first, and how many bytes they have. */
+/** Tracks unacknowledged batches of entries, oldest first, and their total size in bytes. */
 final class UnackedBatches {
   /** Last index and bytes of each batch. */
   private final LongPairQueue batches = new LongPairQueue();
@@ -24,7 +24,7 @@ final class UnackedBatches {
     bytes += more;
   }
 
-  /** Entries up to that index are answered; whether a batch has left by that. */
+  /** Removes the batches that end at or below the index, and returns whether there were any. */
   boolean answered(long index) {
     int before = batches.size();
     while (!batches.isEmpty() && batches.first() <= index) {

@@ -15,9 +15,9 @@ import io.bowline.raft.transport.DirectoryState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The rules identity 2 to 5 and 10, one by one: how a group is founded. */
+/** Tests each rule of a successful bootstrap (identity 2 to 5 and 10). */
 class BootstrapProtocolTest extends FounderUnderTest {
-  // identity 2
+  // ---- only the first member creates records (identity 2)
 
   @Test
   void firstMemberWritesARecordOfAllThatHaveAnswered() {
@@ -85,7 +85,7 @@ class BootstrapProtocolTest extends FounderUnderTest {
     assertThat(record).isEqualTo(list.naming(id(1), fresh(1).incarnation()));
   }
 
-  // identity 3
+  // ---- other members adopt the record (identity 3)
 
   @Test
   void othersWriteTheFirstOnesRecordIfItNamesThem() {
@@ -114,7 +114,7 @@ class BootstrapProtocolTest extends FounderUnderTest {
     decidesNothing();
   }
 
-  // identity 4
+  // ---- completion requires every member (identity 4)
 
   @Test
   void completeWhenAllOthersHaveWrittenTheSame() {
@@ -158,7 +158,7 @@ class BootstrapProtocolTest extends FounderUnderTest {
     assertThat(founder.isComplete()).isTrue();
   }
 
-  // identity 5
+  // ---- only replies to the latest hello count (identity 5)
 
   @Test
   void answerToAnOlderHelloCountsNoMore() {
@@ -236,7 +236,7 @@ class BootstrapProtocolTest extends FounderUnderTest {
     assertThatThrownBy(() -> founder.written()).isInstanceOf(IllegalStateException.class);
   }
 
-  // identity 10
+  // ---- a single initial member (identity 10)
 
   @Test
   void singleMemberIsCompleteAtOnceByBootstrap() {
@@ -288,7 +288,7 @@ class BootstrapProtocolTest extends FounderUnderTest {
     decidesNothing();
   }
 
-  // The rest of the table
+  // ---- message admission and status
 
   @Test
   void whoIsNotCompletePassesNoMessagesToWhoIs() {

@@ -15,9 +15,13 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import org.junit.jupiter.api.Test;
 
-/** The rules identity 7 to 9, one by one: other foundings, twins, and other lists. */
+/**
+ * Tests how bootstrap handles different records, duplicate node IDs and different initial lists
+ * (identity 7 to 9). These rules stop a wiped or misconfigured node from disrupting a running
+ * group.
+ */
 class FounderRefusalsTest extends FounderUnderTest {
-  // identity 7
+  // ---- different bootstrap records (identity 7)
 
   @Test
   void whoMeetsACompleteRecordWithoutItselfStaysOut() {
@@ -79,7 +83,7 @@ class FounderRefusalsTest extends FounderUnderTest {
     assertThat(founder.passes(complete(2, other))).isFalse();
   }
 
-  // identity 16
+  // ---- rejoining with an existing log (identity 16)
 
   @Test
   void whoBringsALogJoinsTheFoundingOfThatLogAndNoOther() {
@@ -106,7 +110,7 @@ class FounderRefusalsTest extends FounderUnderTest {
     only(BootstrapEffect.Refuse.class);
   }
 
-  // identity 8
+  // ---- duplicate node IDs (identity 8)
 
   @Test
   void nobodyWritesWhileTwoDirectoriesOfOneIdAreConnected() {
@@ -138,7 +142,7 @@ class FounderRefusalsTest extends FounderUnderTest {
     decidesNothing();
   }
 
-  // identity 9
+  // ---- different initial lists (identity 9)
 
   @Test
   void anotherListIsRefusedWithBothHashesAndNotHeld() {

@@ -17,7 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One founder, told what the others of a list of three say; n1 is the first of the list. */
+/** Base for tests that feed handshakes to one {@link BootstrapProtocol} in the group n1, n2, n3. */
 abstract class FounderUnderTest {
   static final Membership LIST = list(3);
   static final Membership ALL = record(0, 0, 0);
@@ -42,7 +42,7 @@ abstract class FounderUnderTest {
     return state(node, 0, Founding.complete(record), LIST);
   }
 
-  /** What was to be done for the last input. */
+  /** Stores the effects of the latest input for later assertions. */
   void done(List<BootstrapEffect> next) {
     acts.clear();
     acts.addAll(next);
@@ -59,7 +59,7 @@ abstract class FounderUnderTest {
     }
   }
 
-  /** Of the latest hello on that line. */
+  /** Returns the number of the latest hello sent on the link. */
   long number(GroupLink link) {
     return requireNonNull(numbers.get(link));
   }

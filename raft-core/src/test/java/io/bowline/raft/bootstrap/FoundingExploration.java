@@ -15,27 +15,28 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every state that a founding can reach, breadth first; decisions are those of {@link
- * BootstrapProtocol}.
+ * A breadth-first model checker that explores every reachable bootstrap state, using the real
+ * {@link BootstrapProtocol} for all decisions.
  *
- * <p>The network is kept as what it may still do: for each ordered pair the answers to the newest
- * hello that are or may come to be on their way, which are all that the other one's process would
- * have said since. A step of a member is any choice of these answers, in one go; choices that lead
- * to no act leave no trace, for the answers may come again. So all orders, delays and losses are
- * there. A connection to a directory that was wiped looks alive until it is dialled anew: what the
- * dead process answered may come at any time before, what the new one says cannot.
+ * <p>For each ordered pair of members, the network is modelled as the set of possible replies to
+ * the latest hello: every state that the peer has had since. In one step, a member receives any
+ * combination of these replies. A combination without effect changes nothing, because the replies
+ * may arrive again. This covers all reorderings, delays and losses.
+ *
+ * <p>A connection to a wiped replica appears alive until it is reopened. Until then it may deliver
+ * replies from the dead process, but none from the new one.
  */
 final class FoundingExploration {
-  /** What is taken out of the rules, or nothing. */
+  /** The protocol rules to disable, to show that they are needed. */
   enum Without {
     NOTHING,
-    /** Complete as soon as a record is written. */
+    /** Completes as soon as a record is written, without waiting for the other members. */
     BARRIER,
-    /** Any answer counts, however old. */
+    /** Accepts replies to old hellos. */
     NEWEST_ANSWERS,
-    /** Both, and everybody makes records: the first form of the rules. */
+    /** Disables both rules above, and lets every member create records. */
     ALL_THREE,
-    /** The first form with the barrier. */
+    /** Like {@link #ALL_THREE}, but still waits until all members have written the record. */
     ALL_BUT_BARRIER;
 
     boolean barrier() {
@@ -51,10 +52,13 @@ final class FoundingExploration {
     }
   }
 
-  /** A state and how it was reached. */
+  /** A state's predecessor and the step that led from it. */
   private record Reached(int before, String step) {}
 
-  /** What a member does with a choice of answers: a founding to write, and whether it stays out. */
+  /**
+   * A member's reaction to a set of replies: the state to write (-1 for none), and whether it is
+   * excluded.
+   */
   private record Decision(int next, boolean staysOut) {}
 
   private static final Decision NONE = new Decision(-1, false);
@@ -71,13 +75,13 @@ final class FoundingExploration {
   private final Map<String, Decision> decisions = new HashMap<>();
   private final Sayings sayings = new Sayings();
 
-  /** Distinct states that were expanded. */
+  /** The number of distinct states explored. */
   int states;
 
-  /** States in which all is connected and nothing is left to do. */
+  /** The number of terminal states, in which all members are connected and none can act. */
   int ends;
 
-  /** How rules were broken first; empty if never. */
+  /** The steps that lead to the first violation, or an empty list. */
   List<String> violation = List.of();
 
   FoundingExploration(int size, int wipes, int restarts, Without without, boolean stopsAtLoss) {
@@ -88,12 +92,12 @@ final class FoundingExploration {
     this.stopsAtLoss = stopsAtLoss;
   }
 
-  /** Explores everything, or up to the first violation. */
+  /** Explores all states, stopping at the first violation. */
   void run() {
     add(new FoundingWorld(size), -1, "");
     for (int i = 0; i < worlds.size() && violation.isEmpty(); i++) {
       FoundingWorld world = worlds.get(i);
-      worlds.set(i, null); // only its name and its way are kept
+      worlds.set(i, null); // keep only its key and predecessor, to save memory
       expand(i, world);
       states++;
     }
@@ -105,7 +109,7 @@ final class FoundingExploration {
       if (world.pending[a] >= 0) {
         FoundingWorld next = world.copy();
         next.becomeDurable(a, without.newestAnswers());
-        changed(at, next, a, name(a, world) + " has durably " + text(next.says[a]));
+        changed(at, next, a, name(a, world) + " has persisted " + text(next.says[a]));
       } else if (!Sayings.isComplete(world.says[a])) {
         isQuiet &= !decide(at, world, a, 0, new int[size]);
         for (int b = 0; b < size; b++) {
@@ -134,16 +138,19 @@ final class FoundingExploration {
   private void restart(int at, FoundingWorld world, int a) {
     FoundingWorld lost = world.copy();
     lost.restart(a);
-    add(lost, at, name(a, world) + " starts again");
+    add(lost, at, name(a, world) + " restarts");
     if (world.pending[a] >= 0) {
       FoundingWorld kept = world.copy();
       kept.says[a] = kept.pending[a];
       kept.restart(a);
-      changed(at, kept, a, name(a, world) + " starts again with " + text(kept.says[a]));
+      changed(at, kept, a, name(a, world) + " restarts with " + text(kept.says[a]));
     }
   }
 
-  /** Whether any choice of answers leads to an act; 0 is no answer, else 1 plus what is said. */
+  /**
+   * Tries every combination of replies and returns whether any has an effect. In {@code choice}, 0
+   * means no reply; other values are the encoded state plus 1.
+   */
   private boolean decide(int at, FoundingWorld world, int a, int b, int[] choice) {
     if (b == size) {
       return step(at, world, a, choice);
@@ -173,7 +180,7 @@ final class FoundingExploration {
     }
     FoundingWorld next = world.copy();
     next.staysOut[a] |= decision.staysOut;
-    String what = name(a, world) + (isNew ? " stays out" : "");
+    String what = name(a, world) + (isNew ? " is excluded" : "");
     if (decision.next >= 0) {
       next.pending[a] = decision.next;
       if (!without.newestAnswers()) {
@@ -185,7 +192,7 @@ final class FoundingExploration {
     return true;
   }
 
-  /** The founder of that member, new made, is told these answers. */
+  /** Feeds the chosen replies to a new protocol instance in the member's state. */
   private Decision ask(FoundingWorld world, int a, int[] choice) {
     Membership list = Lines.list(size);
     int says = world.says[a];
@@ -256,7 +263,7 @@ final class FoundingExploration {
     };
   }
 
-  /** What a member has durably now is held against what the others have. */
+  /** Adds a state in which a member's durable record has changed, and checks it for safety. */
   private void changed(int before, FoundingWorld next, int a, String step) {
     int at = add(next, before, step);
     if (at < 0 || !Sayings.isComplete(next.says[a])) {
@@ -265,15 +272,21 @@ final class FoundingExploration {
     for (int b = 0; b < size; b++) {
       boolean isApart = Sayings.isComplete(next.says[b]) && next.says[b] >> 8 != next.says[a] >> 8;
       if (isApart && !stopsAtLoss) {
-        violate(at, name(a, next) + " and " + name(b, next) + " are complete, of two foundings");
+        violate(at, name(a, next) + " and " + name(b, next) + " completed with different records");
       }
     }
     if (next.noteService(sayings::directories) && stopsAtLoss) {
-      violate(at, "a second founding serves, and the first one's entries were not all wiped");
+      violate(
+          at,
+          "a second group serves requests, although the first group's entries were not "
+              + "all wiped");
     }
   }
 
-  /** Who is connected to all is complete in the end, or somebody stays out and says so. */
+  /**
+   * Checks liveness: in a terminal state, each member is complete, excluded, or blocked by an
+   * excluded one.
+   */
   private void requireAnEnd(int at, FoundingWorld world) {
     boolean isFounded = false;
     boolean isHeldUp = false;
@@ -284,7 +297,7 @@ final class FoundingExploration {
     for (int a = 0; a < size; a++) {
       boolean mayWait = world.staysOut[a] || (isHeldUp && !isFounded);
       if (!Sayings.isComplete(world.says[a]) && !mayWait && !stopsAtLoss) {
-        violate(at, name(a, world) + " waits for ever");
+        violate(at, name(a, world) + " waits forever");
       }
     }
   }
@@ -298,7 +311,7 @@ final class FoundingExploration {
     violation = List.copyOf(steps);
   }
 
-  /** Returns its number if it is new. */
+  /** Queues a state and returns its number, or -1 if it was seen before. */
   private int add(FoundingWorld world, int before, String step) {
     String name = world.name(sayings, stopsAtLoss);
     if (known.putIfAbsent(name, worlds.size()) != null) {
@@ -331,7 +344,7 @@ final class FoundingExploration {
     for (int b = 0; b < choice.length; b++) {
       if (choice[b] != 0) {
         int saying = choice[b] - 1;
-        heard.append(heard.isEmpty() ? ", told by " : " and ");
+        heard.append(heard.isEmpty() ? ", after replies from " : " and ");
         heard.append('n').append(b + 1).append("'".repeat(Sayings.directory(saying)));
         heard.append(' ').append(text(saying));
       }

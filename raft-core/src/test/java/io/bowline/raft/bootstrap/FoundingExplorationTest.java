@@ -10,8 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Nothing that can happen in a founding makes two of it ("Why it holds" in
- * docs/design/identity.md); without one of the rules something does.
+ * Checks exhaustively that a bootstrap never creates two groups, and that it can once a rule of
+ * docs/design/identity.md is disabled.
  */
 class FoundingExplorationTest {
   private static FoundingExploration explored(
@@ -20,7 +20,7 @@ class FoundingExplorationTest {
         new FoundingExploration(size, wipes, restarts, without, stopsAtLoss);
     exploration.run();
     System.out.printf(
-        "founding of %d, %d wipes, %d restarts, without %s: %d states, %d ends%n",
+        "bootstrap of %d members, %d wipes, %d restarts, without %s: %d states, %d " + "terminal%n",
         size, wipes, restarts, without, exploration.states, exploration.ends);
     exploration.violation.forEach(step -> System.out.println("  " + step));
     return exploration;
@@ -46,7 +46,11 @@ class FoundingExplorationTest {
   void withoutTheBarrierOneWipeMakesTwoFoundings() {
     List<String> violation = explored(3, 1, 0, Without.BARRIER, false).violation;
 
-    assertThat(violation).contains("n1 is wiped").last().asString().contains("of two foundings");
+    assertThat(violation)
+        .contains("n1 is wiped")
+        .last()
+        .asString()
+        .contains("with different records");
   }
 
   @Test
@@ -54,10 +58,17 @@ class FoundingExplorationTest {
   void ifOldAnswersCountOneWipeMakesTwoFoundings() {
     List<String> violation = explored(3, 1, 0, Without.NEWEST_ANSWERS, false).violation;
 
-    assertThat(violation).contains("n2 is wiped").last().asString().contains("of two foundings");
+    assertThat(violation)
+        .contains("n2 is wiped")
+        .last()
+        .asString()
+        .contains("with different records");
   }
 
-  /** n3 still holds n2's old "fresh", and n1' tells it the same. */
+  /**
+   * Node n3 combines a stale "fresh" reply from n2 with one from the wiped n1, and forms a second
+   * group.
+   */
   @Test
   @Tag("slow")
   void theFirstFormOfTheRulesLosesAcknowledgedEntriesByOneWipe() {

@@ -10,9 +10,10 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Founders that talk to each other by words that wait, overtake each other and outlive their
- * connections, in an order drawn by chance; nothing is left out or put together, as it is in {@link
- * FoundingExploration}. At the end all wait no more, connections are made anew and words arrive.
+ * Runs one bootstrap on a random schedule, in which handshake messages are delayed, reordered and
+ * delivered after their connection has closed. Unlike {@link FoundingExploration}, it models each
+ * message individually. A fault-free phase at the end reconnects all nodes and delivers all
+ * messages.
  */
 final class FoundingWalk {
   private final Random random;
@@ -22,7 +23,7 @@ final class FoundingWalk {
   private final List<Word> words = new ArrayList<>();
   private int streams;
 
-  /** A process with its directory. */
+  /** One process and its stored bootstrap state. */
   private static final class Node {
     final int directory;
     final BootstrapProtocol founder;
@@ -40,7 +41,7 @@ final class FoundingWalk {
     }
   }
 
-  /** A hello or its answer; whom it is from is a process, not a name. */
+  /** A hello or a reply. Its endpoints are specific processes, which a restart replaces. */
   private record Word(
       boolean isHello, Node from, Node to, Line line, int node, long number, DirectoryState said) {}
 
@@ -61,7 +62,7 @@ final class FoundingWalk {
     act(i, founder.start());
   }
 
-  /** Steps with faults, then as many as it takes without. */
+  /** Runs the given number of steps with faults, then continues without faults until idle. */
   void run(int steps, int wipes, int restarts) {
     int wipesLeft = wipes;
     int restartsLeft = restarts;
@@ -110,10 +111,10 @@ final class FoundingWalk {
         deliver(words.remove(0));
       }
     }
-    throw new AssertionError("hellos without end");
+    throw new AssertionError("the handshakes did not terminate");
   }
 
-  /** Those that only looked alive, too. */
+  /** Closes all streams, including half-open ones. */
   private void closeAll() {
     for (int stream = 0; stream < streams; stream++) {
       for (int i = 0; i < size; i++) {
@@ -152,7 +153,7 @@ final class FoundingWalk {
     }
   }
 
-  /** A word to a process that is gone is lost; one from such a process is not. */
+  /** Delivers a message unless its receiver has died. Messages from a dead sender still arrive. */
   private void deliver(Word word) {
     int to = index(word.to);
     if (to < 0) {
@@ -182,7 +183,7 @@ final class FoundingWalk {
     for (BootstrapEffect act : acts) {
       if (act instanceof BootstrapEffect.Write write) {
         if (node.isWriting || node.durable.isComplete()) {
-          throw new AssertionError("two writes at once, or one after the last: " + write);
+          throw new AssertionError("concurrent write, or write after completion: " + write);
         }
         node.isWriting = true;
         node.writing = write.next();
@@ -201,14 +202,15 @@ final class FoundingWalk {
     for (Node node : nodes) {
       if (node.durable.isComplete()) {
         if (one != null && !one.equals(node.durable.record())) {
-          throw new AssertionError("two foundings: " + one + " and " + node.durable.record());
+          throw new AssertionError(
+              "two different complete records: " + one + " and " + node.durable.record());
         }
         one = node.durable.record();
       }
     }
   }
 
-  /** Whether all are complete, but for those that stay out or wait for one that does. */
+  /** Returns whether each node is complete, excluded, or blocked by an excluded node. */
   boolean isFounded() {
     boolean anyStaysOut = false;
     boolean anyComplete = false;
@@ -234,7 +236,7 @@ final class FoundingWalk {
     return text.toString();
   }
 
-  /** Whether every one is complete. */
+  /** Returns whether all nodes have completed bootstrap. */
   boolean isWhole() {
     for (Node node : nodes) {
       if (!node.durable.isComplete()) {

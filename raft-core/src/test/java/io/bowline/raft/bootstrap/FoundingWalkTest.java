@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Many random foundings, step by step: one founding at most, and an end. */
+/** Checks that randomly scheduled bootstraps terminate and create at most one group. */
 class FoundingWalkTest {
   @Test
   void allFoundOneGroupWhateverTheOrderOfWords() {
@@ -28,7 +28,7 @@ class FoundingWalkTest {
       assertThat(walk.isFounded()).as("seed %d: %s", seed, walk).isTrue();
       whole += walk.isWhole() ? 1 : 0;
     }
-    // drawn by fixed seeds: both ends are met, founded by all, and one or more stay out
+    // The fixed seeds must cover both outcomes: all nodes complete, and some are excluded.
     assertThat(whole).isBetween(100, 960);
   }
 }

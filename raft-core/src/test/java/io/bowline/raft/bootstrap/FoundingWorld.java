@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.function.IntFunction;
 
 /**
- * One state of {@link FoundingExploration}: what each member's living directory has durably and is
- * writing, and which answers to the newest hellos may still come.
+ * One state of {@link FoundingExploration}: each member's durable state and pending write, and the
+ * replies that may still arrive for its latest hellos.
  */
 final class FoundingWorld {
   private static final int[] NOTHING = {};
@@ -15,19 +15,24 @@ final class FoundingWorld {
   final int[] pending;
   final boolean[] staysOut;
 
-  /** Whether the other one's living process has had, or will have, the newest hello. */
+  /**
+   * {@code [a][b]} is true if the latest hello of member a reaches the current process of member b.
+   */
   final boolean[][] isAlive;
 
   final int[][][] answers;
   int wipes;
   int restarts;
 
-  /** The first record under which entries were acknowledged, plus 1; of it who was wiped since. */
+  /**
+   * One plus the number of the first record under which entries were acknowledged, or 0 if none
+   * were.
+   */
   private int served;
 
   private int servedGone;
 
-  /** All fresh, nobody connected. */
+  /** Creates the initial state, in which all members are fresh and disconnected. */
   FoundingWorld(int size) {
     this.size = size;
     says = new int[size];
@@ -59,7 +64,7 @@ final class FoundingWorld {
     return copy;
   }
 
-  /** A new connection: a new hello to all (identity 5). */
+  /** Connects a to b, after which a sends a new hello to every peer (identity 5). */
   void connect(int a, int b, boolean keepsOld) {
     isAlive[a][b] = true;
     if (pending[a] < 0 || keepsOld) {
@@ -78,7 +83,10 @@ final class FoundingWorld {
     }
   }
 
-  /** The write is done: all are greeted, and who asks is told from now on. */
+  /**
+   * Completes a member's write. The member sends new hellos, and its replies now carry the new
+   * state.
+   */
   void becomeDurable(int a, boolean keepsOld) {
     says[a] = pending[a];
     pending[a] = -1;
@@ -99,7 +107,7 @@ final class FoundingWorld {
     }
   }
 
-  /** The directory and its process are gone, a fresh one of the same id is there. */
+  /** Replaces a member with a fresh incarnation of the same node ID. */
   void wipe(int a) {
     wipes++;
     noteGone(a);
@@ -107,7 +115,7 @@ final class FoundingWorld {
     dropConnections(a);
   }
 
-  /** The process ends; what it has durably stays. */
+  /** Restarts a member, which keeps only its durable state. */
   void restart(int a) {
     restarts++;
     dropConnections(a);
@@ -126,12 +134,12 @@ final class FoundingWorld {
     }
   }
 
-  /** Answers that came count no more, once there is something to write. */
+  /** Discards all replies addressed to a member. */
   void forget(int a) {
     Arrays.fill(answers[a], NOTHING);
   }
 
-  /** Whether all that wait are connected to all others, and nothing is being written. */
+  /** Returns whether no write is pending and every incomplete member is connected to all others. */
   boolean isQuiet() {
     for (int a = 0; a < size; a++) {
       if (pending[a] >= 0) {
@@ -146,9 +154,12 @@ final class FoundingWorld {
     return true;
   }
 
-  // Who serves
+  // ---- data loss detection
 
-  /** A majority that is complete acknowledges; whether another founding did, wrongly, before. */
+  /**
+   * Records the first group with a complete majority, which can acknowledge writes. Returns true if
+   * a second group reaches that point although no majority of the first was wiped.
+   */
   boolean noteService(IntFunction<int[]> directories) {
     for (int a = 0; a < size; a++) {
       if (Sayings.isComplete(says[a]) && serves(says[a] >> 8, directories.apply(says[a]))) {
@@ -181,7 +192,7 @@ final class FoundingWorld {
     }
   }
 
-  // One name for all states that differ in nothing that matters
+  // ---- symmetry reduction
 
   private static int[] with(int[] set, int saying) {
     int at = Arrays.binarySearch(set, saying);
@@ -194,7 +205,10 @@ final class FoundingWorld {
     return grown;
   }
 
-  /** The others than the first one may change places. */
+  /**
+   * Returns a key shared by all states that differ only in a rotation of the members after the
+   * first.
+   */
   String name(Sayings sayings, boolean withService) {
     String best = named(0, order(0), sayings, withService);
     for (int turn = 1; turn < size - 1; turn++) {

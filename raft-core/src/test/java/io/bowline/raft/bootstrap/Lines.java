@@ -14,11 +14,11 @@ import io.bowline.raft.transport.GroupWord;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What the tests of the founding share: nodes n1 to n5, their directories, a stream as a name. */
+/** Factories for the node IDs, incarnations, records and fake links of the bootstrap tests. */
 final class Lines {
   private Lines() {}
 
-  /** Two streams are the same if they have the same name. */
+  /** A link that does nothing, identified by its peer and name. */
   record Line(NodeId peer, String name) implements GroupLink {
     @Override
     public GroupId group() {
@@ -58,7 +58,7 @@ final class Lines {
     return NodeId.of("n" + node);
   }
 
-  /** The list of n1 to that one. */
+  /** Returns an initial list of {@code size} voters, named n1, n2 and so on. */
   static Membership list(int size) {
     List<Member> members = new ArrayList<>();
     for (int node = 1; node <= size; node++) {
@@ -67,12 +67,14 @@ final class Lines {
     return Membership.of(members.toArray(Member[]::new));
   }
 
-  /** The directory of that node with that number. */
+  /** Returns the given node's incarnation with the given number. */
   static Incarnation directory(int node, int number) {
     return new Incarnation(node, number);
   }
 
-  /** The record that names that directory of each node, n1 first. */
+  /**
+   * Returns a bootstrap record with the given incarnation number for each node, starting with n1.
+   */
   static Membership record(int... directories) {
     Membership list = list(directories.length);
     List<Member> members = new ArrayList<>();

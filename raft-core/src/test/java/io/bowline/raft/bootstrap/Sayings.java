@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What directories may say: interned, for a state is a few small numbers. */
+/** Encodes a replica's bootstrap state as an int, to keep the model checker's states small. */
 final class Sayings {
   private static final List<Founding.State> STATES =
       List.of(Founding.State.FRESH, Founding.State.WRITTEN, Founding.State.COMPLETE);
@@ -37,7 +37,7 @@ final class Sayings {
     return records.get(saying >> 8);
   }
 
-  /** The same saying when the members stand in another order; every turn has its own number. */
+  /** Re-encodes a state for a rotated member order. Results are cached by rotation number. */
   int moved(int saying, int turn, int[] order) {
     int number = saying >> 8;
     while (turns.size() <= number) {
@@ -55,7 +55,10 @@ final class Sayings {
     return (saying & 255) | ((known[turn] - 1) << 8);
   }
 
-  /** Directory in 4 bits, state in 4, record above. */
+  /**
+   * Encodes a state: the incarnation in bits 0 to 3, the phase in bits 4 to 7, the record number
+   * above.
+   */
   int of(int directory, Founding founding) {
     Membership record = founding.record();
     int number = 0;

@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Changes of configurations as other projects have them, see {@link Testdata}. What they refuse as
- * a simple change of several voters goes by way of a joint one here.
+ * Runs the membership change cases of other Raft projects (see {@link Testdata}). Where they reject
+ * a simple change of several voters, Bowline uses a joint configuration.
  */
 class ConfchangeTestdataTest {
-  /** The configuration of one file, and the newest directory of each id. */
+  /** The state of one test file: its membership and the latest incarnation of each node ID. */
   private static final class Group {
     private final Map<Integer, Integer> directories = new TreeMap<>();
     private @Nullable Membership now;
@@ -38,7 +38,10 @@ class ConfchangeTestdataTest {
       return new Peer(NodeId.of("n" + id), new Incarnation(id, directory));
     }
 
-    /** The resulting configuration, or why there is none. */
+    /**
+     * Runs a "simple" command and returns the resulting membership or error, in the file's
+     * notation.
+     */
     String simple(List<String> words) {
       if (now == null && words.stream().noneMatch(word -> word.startsWith("v"))) {
         return "removed all voters";
@@ -79,12 +82,15 @@ class ConfchangeTestdataTest {
       return new ReplicaInfo(peer(Integer.parseInt(id.value().substring(1))).incarnation(), 1, 1);
     }
 
-    /** Their words say what a node shall be, whatever it is; ours name what it is. */
+    /**
+     * Translates an operation. The files give only the target role; Bowline's changes also depend
+     * on the current one.
+     */
     private void add(char what, int id, List<MemberChange> changes) {
       NodeId name = peer(id).id();
       Member member = Objects.requireNonNull(now).member(name);
       if (member == null) {
-        directories.merge(id, 1, Integer::sum); // one that was removed never comes back
+        directories.merge(id, 1, Integer::sum); // a removed incarnation cannot return
       }
       boolean votes = member != null && member.role() == Role.VOTER;
       switch (what) {
@@ -102,7 +108,7 @@ class ConfchangeTestdataTest {
             changes.add(new MemberChange.Describe(name, id, List.of("updated")));
           }
         }
-        default -> throw new IllegalArgumentException("no change " + what);
+        default -> throw new IllegalArgumentException("unknown operation " + what);
       }
     }
   }

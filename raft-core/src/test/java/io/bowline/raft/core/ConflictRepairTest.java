@@ -18,7 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * protocol 8: a refusal carries up to 64 term runs, so that even absurd logs are repaired quickly.
+ * Tests that the term runs in a rejection repair even extremely divergent logs quickly (protocol
+ * 8).
  */
 class ConflictRepairTest {
   private static final NodeId LEADER = NodeId.of("n1");
@@ -29,7 +30,10 @@ class ConflictRepairTest {
           Member.voter(LEADER, "").named(ScenarioWorld.incarnationOf(LEADER)),
           Member.voter(FOLLOWER, "").named(ScenarioWorld.incarnationOf(FOLLOWER)));
 
-  /** Interleaved terms: what differs has one entry in each, odd ones here and even ones there. */
+  /**
+   * The worst case: one divergent entry per term, with odd terms on the leader and even ones on the
+   * follower.
+   */
   @ParameterizedTest
   @CsvSource({"10,1000,1000", "0,1000,1000", "10,1000,700", "10,700,1000", "500,1000,1"})
   void aThousandInterleavedTermsAreRepairedInTwentyRoundTrips(int common, int mine, int theirs) {
@@ -94,7 +98,7 @@ class ConflictRepairTest {
     return new Input.Receive(message, ScenarioWorld.incarnationOf(message.from()));
   }
 
-  /** The last AppendEntries that is to go out. */
+  /** Builds the last AppendEntries message that the effects request. */
   private static Message.AppendEntries toSend(List<Effect> effects, EntryBatch log) {
     EntryId noOp = new EntryId(log.lastIndex() + 1, TERM);
     for (int i = effects.size() - 1; i >= 0; i--) {
@@ -111,7 +115,7 @@ class ConflictRepairTest {
         return append;
       }
     }
-    throw new AssertionError("the leader has given up: " + effects);
+    throw new AssertionError("the leader sent no AppendEntries: " + effects);
   }
 
   private static Message answer(RaftCore follower, Message.AppendEntries append) {

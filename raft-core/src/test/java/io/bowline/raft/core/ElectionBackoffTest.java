@@ -16,7 +16,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** protocol 40, with t = 1 s and the longest of each draw. */
+/**
+ * Tests election backoff with a 1 s timeout and the largest possible random draws (protocol 40).
+ */
 class ElectionBackoffTest {
   private static final long SECOND = 1_000_000_000L;
   private static final NodeId SELF = NodeId.of("n1");
@@ -89,7 +91,7 @@ class ElectionBackoffTest {
     return Math.round((now - began) / 1e9);
   }
 
-  /** Nothing comes of its vote. */
+  /** Votes in an election that has no winner, and returns the seconds until this node campaigns. */
   private long waitBehindAVote(boolean transfer) {
     receive(new Message.RequestVote(OTHER, core.status().term() + 1, EntryId.ZERO, transfer));
     return secondsUntilItAsks();
@@ -126,7 +128,7 @@ class ElectionBackoffTest {
     fiveVotes(false);
 
     assertThat(waitBehindAHeartbeat()).as("16 s into the term").isEqualTo(16);
-    assertThat(waitBehindAHeartbeat()).as("32 s into it").isEqualTo(2);
+    assertThat(waitBehindAHeartbeat()).as("32 s into the term").isEqualTo(2);
     assertThat(waitBehindAVote(false)).isEqualTo(2);
   }
 

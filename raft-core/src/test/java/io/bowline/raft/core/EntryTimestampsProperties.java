@@ -11,7 +11,9 @@ import java.util.stream.LongStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** The runs of times say what a plain list of them says, for each entry that is not settled. */
+/**
+ * Compares {@link EntryTimestamps} with a plain list, for all entries from the commit index onward.
+ */
 class EntryTimestampsProperties {
   @Property(tries = 50)
   void eachTimeIsKnownUntilItIsSettled(@ForAll long seed) {
@@ -34,7 +36,7 @@ class EntryTimestampsProperties {
     }
   }
 
-  /** A batch that begins with up to two entries that are here already. */
+  /** Appends a random batch that overlaps the log by up to two entries. */
   private static void append(EntryTimestamps runs, List<Long> times, int settled, Random random) {
     int first = times.size();
     for (int more = random.nextInt(3); more >= 0; more--) {

@@ -15,7 +15,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Java 17 does not check an instanceof chain for gaps; this does. */
+/**
+ * Checks that the core handles every input and message, because Java 17 cannot verify that an
+ * instanceof chain is exhaustive.
+ */
 class EveryCaseHasARuleTest {
   private static final List<String> BEGINNINGS =
       List.of(
@@ -24,7 +27,7 @@ class EveryCaseHasARuleTest {
           "n1 candidate of n1 n2 n3, term 2",
           "n1 leader of n1 n2 n3, term 2, log 1@2");
 
-  /** What a record cannot do without. */
+  /** The fields without a usable default, by input type. */
   private static final Map<String, String> MUST =
       Map.of(
           "Sent",
@@ -48,7 +51,7 @@ class EveryCaseHasARuleTest {
         boolean ofALeader = Set.of("AppendEntries", "Heartbeat", "SnapshotChunk").contains(name);
         for (String beginning : BEGINNINGS) {
           boolean isSecondLeader = ofALeader && term == 2 && !beginning.contains("candidate");
-          if (!isSecondLeader) { // which is an invariant's, see its scenarios
+          if (!isSecondLeader) { // covered by the scenario files
             ScenarioWorld world = ScenarioSetup.world(beginning);
             assertThatCode(() -> world.step(world.input(line)))
                 .as(line + " at " + beginning)
@@ -91,12 +94,12 @@ class EveryCaseHasARuleTest {
 
     List<String> all = new ArrayList<>(RecordText.namesOf(Effect.class).keySet());
     all.addAll(RecordText.namesOf(Input.class).keySet());
-    all.remove("Receive"); // which its messages stand for
+    all.remove("Receive"); // covered by the individual message types
     for (String message : RecordText.namesOf(Message.class).keySet()) {
       all.add(message);
       all.add("sent " + message);
     }
-    all.remove("sent SnapshotChunk"); // which SendSnapshot asks the runtime for
+    all.remove("sent SnapshotChunk"); // the runtime sends it, on SendSnapshot
     assertThat(seen).containsAll(all);
   }
 }

@@ -10,7 +10,7 @@ class FailoverWarmupTest {
   void itsNodeIsElectedCommitsAndHandsOver() {
     CoreStatus end = FailoverWarmup.play();
 
-    assertThat(end.commitIndex()).as("its own entry, and a proposal").isEqualTo(2);
+    assertThat(end.commitIndex()).as("the no-op and one proposal").isEqualTo(2);
     assertThat(end.term()).isEqualTo(3);
     assertThat(end.leader()).isEqualTo(NodeId.of("other"));
   }

@@ -10,7 +10,10 @@ import io.bowline.raft.model.NodeId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** protocol 13: replicated time never falls along the log; what came so could not be read back. */
+/**
+ * Tests that a follower rejects entries whose replicated time decreases (protocol 13). Otherwise it
+ * would acknowledge entries that it cannot read back after a restart.
+ */
 class FallingTimeTest {
   private final ScenarioWorld world =
       ScenarioSetup.world("n2 follower of n1 n2 n3, term 2, leader n1");
@@ -27,7 +30,7 @@ class FallingTimeTest {
   }
 
   private void refused(List<Effect> effects) {
-    world.advance(100_000_000); // a reset is said once a heartbeat interval
+    world.advance(100_000_000); // resets are limited to one per heartbeat interval
     assertThat(effects).hasSize(1).first().isInstanceOf(Effect.Reset.class);
   }
 

@@ -7,7 +7,7 @@ import io.bowline.raft.model.SnapshotId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** When a leader takes its window to a peer for lost, and what a new connection forgets. */
+/** Tests when a follower's send window counts as stalled, and which state a reconnection resets. */
 class FollowerProgressTest {
   private static final long PATIENCE = 300;
 

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What others say is input: every number of every message at its ends, from a member and from
- * another directory, in each role. Nothing throws, no term is burnt, and the group goes on.
+ * Sends messages with extreme field values to each role, from a member and from an unknown
+ * incarnation. The core must not throw or jump to a huge term, and must still be able to vote.
  */
 class HostileNumbersTest {
   private static final NodeId N3 = NodeId.of("n3");
@@ -26,7 +26,7 @@ class HostileNumbersTest {
   };
   private static final long[] TERMS = {1, 2, 3};
 
-  /** Some of them, as the sender's term takes its turn with each. */
+  /** Returns messages that combine extreme fields with ordinary terms, and the reverse. */
   private static List<Message> messages() {
     List<Message> all = new ArrayList<>();
     for (long n : ENDS) {
@@ -97,7 +97,7 @@ class HostileNumbersTest {
     long commit = world.status().commitIndex();
 
     world.step(new Input.Receive(message, sender));
-    world.step(new Input.Receive(message, sender)); // again: what the first one left is met
+    world.step(new Input.Receive(message, sender)); // repeat, against the resulting state
     world.advance(2_000_000_000);
     world.step(new Input.Wake());
 
@@ -108,7 +108,7 @@ class HostileNumbersTest {
     wins(world, message);
   }
 
-  /** Its term is not burnt: it can still be voted for, or vote, in the next one. */
+  /** Asserts that the node can still vote in the next term. */
   private static void wins(ScenarioWorld world, Message before) {
     NodeId other = NodeId.of("n2");
     long next = world.status().term() + 1;

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Each invariant is broken on purpose and seen to be reported; the docs list the same. */
+/**
+ * Violates each invariant to check that it is reported, and checks the table in the design docs.
+ */
 class InvariantTest {
   private static final Path DOCS = Path.of("../docs/design/protocol.md");
   private static final Peer N1 = ScenarioWorld.peerOf(NodeId.of("n1"));
@@ -98,7 +100,7 @@ class InvariantTest {
         () -> {
           CoreState state = state(3);
           append(state, 3, 3);
-          state.log.truncate(3); // behind the back of the claims
+          state.log.truncate(3); // bypasses the durable index tracker
           state.durable(1);
         });
     breaks.put(
@@ -188,7 +190,7 @@ class InvariantTest {
     return breaks;
   }
 
-  /** A node of two whose log is 1@1 2@2. */
+  /** Returns the state of n1 in a group of two, with the log 1@1 2@2 (index@term). */
   private static CoreState state(long term) {
     return stateOf(N1, term);
   }

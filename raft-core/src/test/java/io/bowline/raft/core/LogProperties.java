@@ -16,10 +16,13 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.IntRange;
 
-/** The log as runs, and the claims of writes, against lists that hold each entry. */
+/**
+ * Compares {@link LogMetadata} and {@link DurableIndexTracker} with models that store every entry.
+ */
 class LogProperties {
   /**
-   * Appends {@code count} entries of a later or the same term behind {@code keep} of the entries.
+   * Keeps the fraction {@code keep} of the log, then appends {@code count} entries of the same or a
+   * later term.
    */
   record Change(double keep, int laterTerm, int count) {}
 
@@ -35,7 +38,7 @@ class LogProperties {
         .ofMaxSize(40);
   }
 
-  /** A log that begins behind an entry which no longer is here, as behind a snapshot. */
+  /** Returns an empty log that is compacted up to the index. */
   private static LogMetadata behind(long index) {
     EntryId before = index == 0 ? EntryId.ZERO : new EntryId(index, 1);
     return new LogMetadata(new LogShape(before, List.of(), List.of(), 0));
@@ -91,7 +94,7 @@ class LogProperties {
     assertThat(log.terms().firstNew(runs)).isEqualTo(log.lastIndex() + 1);
   }
 
-  /** Two logs with a common beginning, as Log Matching has it; the other one begins later. */
+  /** The logs share a prefix and then diverge. The second log may have compacted that prefix. */
   @Property(tries = 500)
   void lastCommonEntryIsFoundFromTheRuns(
       @ForAll("changes") List<Change> common,
@@ -116,7 +119,7 @@ class LogProperties {
     assertThat(runs.lastWithTermAtMost(log.termAt(agreed), log.lastIndex())).isEqualTo(agreed);
   }
 
-  /** Each side's own terms: even ones or odd ones above the common ones. */
+  /** Appends entries with only even or only odd terms, so that the two logs diverge. */
   private static void grow(LogMetadata log, List<Change> changes, int odd) {
     long term = 2 * (log.terms().lastTerm() + 1) + odd;
     for (Change change : changes) {
@@ -126,7 +129,8 @@ class LogProperties {
   }
 
   /**
-   * durability O3 said naively: the last write that wrote an index must be durable, and all below.
+   * In the model, an index is durable once the latest writes of it and of all lower indexes are
+   * (durability O3).
    */
   @Property(tries = 500)
   void durableIndexIsWhatTheLastWritesOfEachIndexProve(

@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** When a leader takes each step of a change of its members, and when it says why not (§6). */
+/** Tests when a leader performs, delays or refuses each step of a membership change (§6). */
 class MembershipChangeDriverTest {
   private static final String ASK = "ChangeMembers withinNanos=5s withinBytes=1000 changes=";
   private static final String PROMOTE = ASK + "[Promote{id=n3}]";
   private static final String ADD = ASK + "[AddVoter{id=n4 address=d}]";
   private static final String MEET =
-      "Met id=n4 directory=Directory{incarnation=4 featureLevel=1 applicationLevel=1}";
+      "Met id=n4 directory=ReplicaInfo{incarnation=4 featureLevel=1 applicationLevel=1}";
 
   private ScenarioWorld world =
       ScenarioSetup.world("n1 leader of n1 n2 n3:learner, term 2, log 1@2, match n2=1");
@@ -80,7 +80,9 @@ class MembershipChangeDriverTest {
             .formatted(peer, replication(peer), index, index));
   }
 
-  /** Each entry behind the first one was one write. */
+  /**
+   * Makes the log durable on the leader and the peers. Each entry after the first took one write.
+   */
   private void commits(String... peers) {
     long last = world.status().last().index();
     step("Durable write=" + (last - 1));
@@ -93,7 +95,7 @@ class MembershipChangeDriverTest {
             .formatted(peer, replication(peer), round, more));
   }
 
-  /** So many heartbeats, which n2 answers. */
+  /** Runs the given number of heartbeat rounds, each acknowledged by n2. */
   private void beats(int count) {
     for (int i = 0; i < count; i++) {
       world.advance(100_000_000);
@@ -175,7 +177,10 @@ class MembershipChangeDriverTest {
     assertThat(answers()).containsExactly(new Conflict(0, world.status().effective()));
   }
 
-  /** A leader that was replaced would call true what its successor has undone. */
+  /**
+   * Without confirmation, a deposed leader could report a membership that its successor has
+   * changed.
+   */
   @Test
   void aWishThatIsTrueIsDoneWhenARoundHasConfirmedTheLeader() {
     step(ASK + "[Demote{id=n3}] readIndex=7");
@@ -244,7 +249,6 @@ class MembershipChangeDriverTest {
         .contains("1001 bytes", "1000 were allowed", "left as a learner");
   }
 
-  /** Case B27. */
   @Test
   void aWishThatWasCancelledGoesOnFromItsLearnerUnlessAnotherOneCameBetween() {
     addsALearner();
@@ -261,7 +265,7 @@ class MembershipChangeDriverTest {
 
     step(ADD);
     beats(1);
-    assertThat(answers()).as("asked once more").extracting("index").containsExactly(4L);
+    assertThat(answers()).as("repeated request").extracting("index").containsExactly(4L);
     step(ASK + "[Demote{id=n4}] readIndex=4");
     commits("n2");
     commits("n2");
@@ -318,7 +322,9 @@ class MembershipChangeDriverTest {
     assertThat(answers()).singleElement().isInstanceOf(Unknown.class);
   }
 
-  /** What was asked of other stages for a learner may come back when it is gone. */
+  /**
+   * Results from other stages may arrive after their member was removed or their stream replaced.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * identity 13 and 14: who counts follows the membership in force, who was removed the committed.
+ * Tests that quorums follow the effective membership, and removals the committed one (identity 13,
+ * 14).
  */
 class MembershipLogTest {
   private static final Peer N1 = ScenarioWorld.peerOf(NodeId.of("n1"));
@@ -49,7 +50,7 @@ class MembershipLogTest {
     assertThat(log.counts(N2)).isTrue();
     assertThat(log.counts(new Peer(N2.id(), new Incarnation(0, 9)))).isFalse();
     assertThat(log.counts(new Peer(N3.id(), N2.incarnation()))).isFalse();
-    assertThat(log.counts(N3)).as("nobody is named there").isFalse();
+    assertThat(log.counts(N3)).as("the member has no incarnation").isFalse();
   }
 
   @Test
@@ -88,7 +89,7 @@ class MembershipLogTest {
     log.append(without(at(7, N1), N3, N2));
     log.committed(7);
     assertThat(log.isRemoved(N2)).isTrue();
-    assertThat(log.isRemoved(N3)).as("also through a later membership").isTrue();
+    assertThat(log.isRemoved(N3)).as("still removed in a later membership").isTrue();
   }
 
   @Test
@@ -114,7 +115,7 @@ class MembershipLogTest {
     assertThat(log.effectiveIndex()).isEqualTo(5);
     assertThat(log.selfCampaigns()).isTrue();
     log.learn(at(3, N1));
-    assertThat(log.effectiveIndex()).as("an older snapshot says nothing").isEqualTo(5);
+    assertThat(log.effectiveIndex()).as("an older snapshot is ignored").isEqualTo(5);
   }
 
   @Test

@@ -10,8 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Entries that do not follow what their message says end its streams, whichever transport let them
- * by.
+ * Tests that the core itself rejects entries that contradict their message's previous index or
+ * term.
  */
 class MessageGuardTest {
   @ParameterizedTest

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 
-/** What Raft promises (Figure 3), looked at from above all nodes. */
+/** Checks Raft's safety properties (Figure 3) across all nodes of a {@link RandomCluster}. */
 final class Promises {
   private record Written(long termBefore, ByteBuffer bytes) {}
 
@@ -40,7 +40,7 @@ final class Promises {
     return committed.size();
   }
 
-  /** What is committed at that index. */
+  /** Returns the committed entry at the index. */
   EntryBatch agreed(long index) {
     return committed.get((int) index - 1);
   }
@@ -49,7 +49,10 @@ final class Promises {
     return List.copyOf(committed.subList(0, (int) index));
   }
 
-  /** Log Matching: the same index and term, so the same entry, and the same one before it. */
+  /**
+   * Checks Log Matching: entries with the same index and term are identical, as are their
+   * predecessors.
+   */
   void appended(TestNode node, List<EntryBatch> entries) {
     for (EntryBatch entry : entries) {
       EntryId id = entry.last();
@@ -60,7 +63,10 @@ final class Promises {
     }
   }
 
-  /** State Machine Safety, and that what is committed is durable on a quorum (durability O4). */
+  /**
+   * Checks State Machine Safety, and that committed entries are durable on a quorum (durability
+   * O4).
+   */
   void committed(TestNode node, long index) {
     require(index > node.commitIndex, () -> node.id + " commits " + index + " again");
     for (long i = node.commitIndex + 1; i <= index; i++) {
@@ -69,9 +75,15 @@ final class Promises {
         EntryBatch agreed = committed.get((int) i - 1);
         require(
             agreed.slice(0).equals(entry.slice(0)),
-            () -> node.id + " commits " + entry.last() + ", committed was " + agreed.last());
+            () ->
+                node.id
+                    + " commits "
+                    + entry.last()
+                    + ", which differs from the committed entry "
+                    + agreed.last());
       } else {
-        require(isOnAQuorum(entry), () -> entry.last() + " is committed and not on a quorum");
+        require(
+            isOnAQuorum(entry), () -> entry.last() + " is committed but not durable on a quorum");
         committed.add(entry);
       }
     }
@@ -91,7 +103,7 @@ final class Promises {
     return copies > voters / 2;
   }
 
-  /** Election Safety and Leader Completeness. */
+  /** Checks Election Safety and Leader Completeness. */
   void roleChanged(TestNode node, Effect.RoleChanged change) {
     require(change.term() >= node.term, () -> node.id + " goes back to term " + change.term());
     node.term = change.term();
@@ -101,7 +113,8 @@ final class Promises {
       require(
           other == null, () -> "term " + change.term() + " has leaders " + node.id + ", " + other);
       for (EntryBatch entry : committed) {
-        require(has(node, entry), () -> node.id + " leads and lacks " + entry.last());
+        require(
+            has(node, entry), () -> "leader " + node.id + " lacks committed entry " + entry.last());
       }
     }
   }
@@ -111,19 +124,25 @@ final class Promises {
     return node.log.size() >= index && node.entry(index).termAt(index) == entry.termAt(index);
   }
 
-  /** Nothing speaks for a term that is not on disk, but a pre-vote, which speaks for none. */
+  /** Checks that a message's term is durable before it is sent. Pre-vote messages are exempt. */
   void speaks(TestNode node, Message message) {
     boolean asks = message instanceof Message.PreVote || message instanceof Message.PreVoteReply;
     require(
         asks || message.term() <= node.durableBallot.term(),
-        () -> node.id + " says " + message + ", durable is " + node.durableBallot);
+        () ->
+            node.id
+                + " sends "
+                + message
+                + ", but its durable term and vote are "
+                + node.durableBallot);
   }
 
-  /** durability O2. */
+  /** Checks that no durable entry has a term above the durable term (durability O2). */
   void durableBallotCovers(TestNode node) {
     int last = node.durableLog.size();
     long term = last == 0 ? 0 : node.durableLog.get(last - 1).termAt(last);
-    require(term <= node.durableBallot.term(), () -> node.id + " has an entry above its ballot");
+    require(
+        term <= node.durableBallot.term(), () -> node.id + " has an entry above its durable term");
   }
 
   void restarted(TestNode node) {
@@ -131,14 +150,14 @@ final class Promises {
   }
 
   /**
-   * All are named from the beginning, so a wiped node is told from its former self (identity 13);
-   * with three voters the others then still hold what was committed, and are a quorum.
+   * Returns whether the group can survive one wiped node. The new incarnation does not count
+   * (identity 13), so the remaining voters must form a quorum.
    */
   boolean mayForget() {
     return initial.members().stream().filter(m -> m.role().votesIncoming()).count() >= 3;
   }
 
-  /** Whether it is the directory that the others count. */
+  /** Returns whether the node's current incarnation is a member. */
   boolean counts(TestNode node) {
     return initial.names(node.peer());
   }

@@ -19,9 +19,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** Quorums against an oracle that counts heads, over single and joint memberships. */
+/** Compares {@link Quorum} with naive counting, for simple and joint memberships. */
 class QuorumProperties {
-  /** A membership, and of each member a match index and a vote. */
+  /** A membership with a match index and a vote for each member. */
   private static final class Case {
     private final Membership membership;
     private final long[] values;
@@ -67,7 +67,7 @@ class QuorumProperties {
     return new Membership(members, GroupSettings.defaults());
   }
 
-  /** Whether more than half of a set do; the oracle. */
+  /** The reference model: returns whether more than half of a voter set satisfy the predicate. */
   private static boolean majority(Case c, Predicate<Member.Role> inSet, LongPredicate does) {
     int voters = 0;
     int doing = 0;

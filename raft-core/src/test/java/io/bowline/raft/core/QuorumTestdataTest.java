@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The quorum cases of other projects, see {@link Testdata}. */
+/** Runs the quorum test cases of other Raft projects (see {@link Testdata}). */
 class QuorumTestdataTest {
   private static final Pattern CFG = Pattern.compile("cfg=\\(([^)]*)\\)");
   private static final Pattern OTHER_CFG = Pattern.compile("cfgj=\\(([^)]*)\\)");

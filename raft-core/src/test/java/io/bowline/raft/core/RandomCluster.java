@@ -26,8 +26,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Several cores over a network that loses, delays, reorders and doubles, and disks that take their
- * time and lose what they have not made durable. Checks what Raft promises at every step.
+ * Simulates several cores and checks Raft's safety properties at every step. The network loses,
+ * delays, reorders and duplicates messages. Disks are slow and may lose unsynced writes in a crash.
  */
 final class RandomCluster {
   private static final long MS = 1_000_000;
@@ -95,7 +95,9 @@ final class RandomCluster {
     }
   }
 
-  /** Everything works again: a leader must be found, take a proposal, and all agree on it. */
+  /**
+   * Runs a fault-free phase, in which the nodes must elect a leader and all commit a new proposal.
+   */
   void settle() {
     calm = true;
     cut.clear();
@@ -113,7 +115,7 @@ final class RandomCluster {
         return;
       }
     }
-    throw new AssertionError("no agreement after 15 calm seconds");
+    throw new AssertionError("no agreement after 15 fault-free seconds");
   }
 
   private @Nullable TestNode leader() {
@@ -131,7 +133,7 @@ final class RandomCluster {
         .allMatch(n -> !promises.counts(n) || n.commitIndex == leader.log.size());
   }
 
-  /** All nodes, for a failure's message. */
+  /** Describes all nodes, for a failure message. */
   String describe() {
     return nodes.values().stream()
         .map(n -> (n.up ? "up " : "down ") + n.core.status() + " writes " + n.writes.size())
@@ -152,7 +154,7 @@ final class RandomCluster {
     return (long) (-mean * StrictMath.log(1 - random.nextDouble()));
   }
 
-  // ---- what goes wrong, and who calls
+  // ---- faults and clients
 
   private void mischief() {
     if (calm) {
@@ -186,7 +188,8 @@ final class RandomCluster {
   }
 
   /**
-   * Who lost its state does not campaign, and may have the longest log: others must be able to win.
+   * Allows only one node to lose its state. It cannot campaign and may have the longest log, so the
+   * others must be able to win without its vote.
    */
   private boolean mayLoseState() {
     return !wiped
@@ -215,7 +218,7 @@ final class RandomCluster {
     connect(node);
   }
 
-  /** One-way or both ways. */
+  /** Partitions a node from all others, in one or both directions. */
   private void isolate(TestNode node) {
     int ways = 1 + random.nextInt(3);
     for (NodeId other : nodes.keySet()) {
@@ -272,7 +275,7 @@ final class RandomCluster {
     return List.copyOf(nodes.values()).get(random.nextInt(nodes.size()));
   }
 
-  // ---- the least of a runtime
+  // ---- a minimal runtime
 
   void step(TestNode node, Input input) {
     if (!node.up) {
@@ -340,7 +343,7 @@ final class RandomCluster {
       Long seen = reads.remove(node.id + "/" + node.life + "/" + e.ticket());
       promises.require(
           seen != null && e.index() >= seen,
-          () -> "stale read at " + e.index() + ", told was " + seen);
+          () -> "stale read at index " + e.index() + "; already committed: " + seen);
       readsServed++;
     } else if (effect instanceof Effect.RoleChanged e) {
       promises.roleChanged(node, e);

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Thousands of schedules over real cores; {@code -Dschedules=N -DfirstSchedule=SEED} for more. */
+/**
+ * Runs real cores on random schedules. Select others with {@code -Dschedules=N
+ * -DfirstSchedule=SEED}.
+ */
 class RandomScheduleTest {
   private static final int STEPS = 600;
 

@@ -12,12 +12,11 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Snapshots in a {@link RandomCluster}: nodes take them and tell their cores that the log begins
- * later, and send them to one another. A test node keeps all entries, so that every promise can
- * still be checked; only its core knows less.
+ * Simulates snapshots, compaction and snapshot transfer in a {@link RandomCluster}. Compaction is
+ * visible only to the core; the test node keeps all entries for the safety checks.
  */
 final class RandomSnapshots {
-  /** One byte each. */
+  /** The number of chunks in a snapshot. Each has one byte. */
   private static final int PARTS = 3;
 
   private final Membership initial;
@@ -30,7 +29,7 @@ final class RandomSnapshots {
     this.random = random;
   }
 
-  /** One of what is committed and durable there; the log may begin up to a few entries before. */
+  /** Takes a snapshot of committed, durable entries, and compacts the log to at most that index. */
   Input take(TestNode node) {
     long most = Math.min(node.commitIndex, node.core.status().durableIndex());
     if (most > node.snapshot) {
@@ -50,11 +49,15 @@ final class RandomSnapshots {
         new MembershipAt(EntryId.ZERO, initial));
   }
 
-  /** The part that is asked for, of the newest one; the bytes are not looked at. */
+  /** Returns the requested chunk of the newest snapshot, with dummy contents. */
   Message.SnapshotChunk chunk(TestNode node, Effect.SendSnapshot ask) {
     promises.require(
         node.snapshot >= ask.atLeast(),
-        () -> "a snapshot of " + ask.atLeast() + " is needed, the newest is " + node.snapshot);
+        () ->
+            "the snapshot must cover index "
+                + ask.atLeast()
+                + ", but the newest ends at "
+                + node.snapshot);
     SnapshotMeta meta = meta(node.snapshot);
     long offset = meta.id().equals(ask.id()) ? ask.offset() : 0;
     Payload part = Payload.of(new byte[offset == PARTS ? 0 : 1]);
@@ -62,7 +65,7 @@ final class RandomSnapshots {
         node.id, ask.term(), ask.replication(), meta.id(), meta.last(), PARTS, offset, part);
   }
 
-  /** The whole one is published there, whatever the core makes of it. */
+  /** Stores a chunk. A complete snapshot is kept whether or not the core installs it. */
   Input received(TestNode node, Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     if (!chunk.id().equals(node.partial)) {
       node.partial = chunk.id();
@@ -80,12 +83,15 @@ final class RandomSnapshots {
         from.from(), from.term(), from.replication(), meta(chunk.last().index()));
   }
 
-  /** Its snapshots rot: from now on it has log and ballot only (durability P6). */
+  /** Corrupts all of a node's snapshots, leaving only its log, term and vote (durability P6). */
   void rot(TestNode node) {
     node.hasLostState = node.beginsBehind > 0;
   }
 
-  /** Whether what has come is all that it lacks. */
+  /**
+   * Clears the node's lost-state flag if the received snapshot repairs it, and returns whether it
+   * did.
+   */
   boolean isFound(TestNode node) {
     boolean found = node.hasLostState && node.snapshot >= node.beginsBehind && node.parts == PARTS;
     node.hasLostState &= !found;
@@ -99,7 +105,7 @@ final class RandomSnapshots {
     node.beginsBehind = index;
   }
 
-  /** durability D-i: before a core begins with what the disk holds. */
+  /** Reconciles the log with the newest snapshot before a core restarts (durability D-i). */
   void recover(TestNode node) {
     long index = node.snapshot;
     node.newest = null;

@@ -26,12 +26,15 @@ import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Whatever is changed, in whichever order: what no change names stays as it is (§6). */
+/**
+ * Checks that random membership changes take valid steps and modify only the fields that they name
+ * (§6).
+ */
 class ReconfigurationPlannerProperties {
   private static final int IDS = 7;
   private static final int ROUNDS = 40;
 
-  /** The directory that answers under each id. */
+  /** The replica connected under each node ID. */
   private final Map<NodeId, ReplicaInfo> met = new TreeMap<>();
 
   private long directories;

@@ -30,7 +30,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Each refusal of a change, beside the nearest change that may be. */
+/**
+ * Tests each reason for refusing a membership change, along with similar changes that are valid.
+ */
 class ReconfigurationPlannerTest {
   private static final NodeId N1 = id(1);
   private static final NodeId N2 = id(2);
@@ -70,7 +72,7 @@ class ReconfigurationPlannerTest {
     return reason(of(changes).refused());
   }
 
-  /** Each entry on the way, as text. */
+  /** Applies the changes and returns each resulting membership entry as text. */
   private List<String> change(MemberChange... changes) {
     List<Membership> steps = Steps.of(members, List.of(changes), met::get);
     members = steps.get(steps.size() - 1);
@@ -109,7 +111,7 @@ class ReconfigurationPlannerTest {
     assertThat(members.member(N2)).extracting("attributes").isEqualTo(List.of("zone"));
   }
 
-  /** Case B24: a joiner that failed blocks nothing. */
+  /** A failed replacement must not block the next attempt. */
   @Test
   void aSecondNewDirectoryTakesThePlaceOfOneThatFailed() {
     answers(N2, 0xb);
@@ -168,7 +170,7 @@ class ReconfigurationPlannerTest {
         .containsExactly(new ProspectiveMember(N2, "n2:2"));
     assertThat(of(new AddVoter(N3, "n3:1")).isTrue()).isFalse();
     assertThat(of(new AddVoter(N2, "n2:1")).sought(false))
-        .as("it may be another directory")
+        .as("the caller may mean another incarnation")
         .hasSize(1);
     assertThat(of(new AddVoter(N2, "n2:1")).sought(true)).isEmpty();
   }
@@ -202,7 +204,7 @@ class ReconfigurationPlannerTest {
         });
     assertThat(of(new Promote(N2)).mistake()).isNull();
     assertThat(refusal(new Replace(id(9), N3, "n3:1")))
-        .as("n3 is no voter")
+        .as("n3 is not a voter")
         .isEqualTo(Reason.UNKNOWN_MEMBER);
   }
 
@@ -256,7 +258,9 @@ class ReconfigurationPlannerTest {
     met.replaceAll(
         (id, was) ->
             id.equals(N3) || id.equals(id(4)) ? was : new ReplicaInfo(was.incarnation(), 2, 3));
-    assertThat(refusal(new RaiseFeatureLevel(2))).as("a learner cannot").isEqualTo(Reason.TOO_OLD);
+    assertThat(refusal(new RaiseFeatureLevel(2)))
+        .as("a learner does not support the level")
+        .isEqualTo(Reason.TOO_OLD);
     met.remove(N3);
     assertThat(reason(of(new RaiseFeatureLevel(2)).doubt())).isEqualTo(Reason.TOO_OLD);
     assertThat(of(new RaiseFeatureLevel(2)).isTrue()).isFalse();

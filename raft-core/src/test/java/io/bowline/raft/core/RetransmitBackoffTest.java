@@ -6,8 +6,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Nobody loses patience while a ballot is on its way to the disk: three nodes with default settings
- * (t = 1 s, drawn from [t, 2t)) and forces of that many ms, of which a ballot takes two.
+ * Tests that three nodes elect and keep a leader on slow disks, because election timers start only
+ * once the vote is durable (protocol 3). The election timeout is 1 s, and a vote takes two fsyncs.
  */
 class RetransmitBackoffTest {
   private static final int SEEDS = 25;
@@ -20,11 +20,11 @@ class RetransmitBackoffTest {
 
       assertThat(group.elected(electedWithinMs)).as("seed %s", seed).isLessThan(electedWithinMs);
 
-      group.run(10_000, 100); // whoever campaigned beside it has given in
+      group.run(10_000, 100); // let competing elections finish
       long term = group.term();
       long commit = group.commitIndex();
       group.run(60_000, 100);
-      assertThat(group.term()).as("seed %s: kept", seed).isEqualTo(term);
+      assertThat(group.term()).as("seed %s: the term is stable", seed).isEqualTo(term);
       assertThat(group.leader()).isNotNull();
       assertThat(group.commitIndex()).isGreaterThan(commit + 400);
     }

@@ -6,10 +6,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A scenario file. {@code =} says where it begins ({@link ScenarioSetup}), {@code +} moves the
- * clock, {@code <} goes in, {@code >} must come out and nothing else, {@code ?} is what the status
- * must then say, {@code !} names the invariant that must break. Times, and numbers of writes, count
- * from the beginning. {@code #} at a line's start or behind a space is a comment.
+ * Runs a scenario file against one core. The first character of each line gives its meaning:
+ *
+ * <ul>
+ *   <li>{@code =} sets the initial state (see {@link ScenarioSetup}).
+ *   <li>{@code +} advances the clock.
+ *   <li>{@code <} supplies an input.
+ *   <li>{@code >} gives an expected effect. The effects must match exactly and in order.
+ *   <li>{@code ?} asserts fields of the status.
+ *   <li>{@code !} names an invariant that the input must violate.
+ * </ul>
+ *
+ * <p>Times and write numbers are relative to the initial state. {@code #} starts a comment at the
+ * beginning of a line or after a space.
  */
 final class Scenario {
   private final List<String> lines;
@@ -22,22 +31,22 @@ final class Scenario {
     this.lines = lines;
   }
 
-  /** All that went in: messages, and inputs that are none. */
+  /** Returns all inputs, with each {@link Input.Receive} replaced by its message. */
   List<Object> inputs() {
     return inputs;
   }
 
-  /** All that had to come out. */
+  /** Returns all expected effects. */
   List<Effect> outputs() {
     return outputs;
   }
 
-  /** What differed, a sentence each. */
+  /** Returns one description per failed expectation. */
   List<String> differences() {
     return differences;
   }
 
-  /** The file with what really came out. */
+  /** Returns the file's lines with the actual effects in place of the expected ones. */
   List<String> rewritten() {
     return rewritten;
   }
@@ -56,14 +65,14 @@ final class Scenario {
       } else if (line.startsWith("<")) {
         i = step(i, begun(world), line.substring(1).strip());
       } else if (!line.isBlank()) {
-        throw new IllegalArgumentException("line " + (i + 1) + " makes no sense: " + line);
+        throw new IllegalArgumentException("cannot parse line " + (i + 1) + ": " + line);
       }
     }
   }
 
   private static ScenarioWorld begun(@Nullable ScenarioWorld world) {
     if (world == null) {
-      throw new IllegalArgumentException("no line with = comes first");
+      throw new IllegalArgumentException("a scenario must start with a '=' line");
     }
     return world;
   }
@@ -76,7 +85,7 @@ final class Scenario {
     return (comment < 0 ? line : line.substring(0, comment)).strip();
   }
 
-  /** One input with the lines that must come out; gives the last line that it used. */
+  /** Runs one input, compares its effects, and returns the index of the last line consumed. */
   private int step(int at, ScenarioWorld world, String text) {
     Input input = world.input(text);
     inputs.add(input instanceof Input.Receive in ? in.message() : input);
@@ -87,7 +96,9 @@ final class Scenario {
     }
     if (expected.isEmpty()) {
       throw new IllegalArgumentException(
-          "line " + (at + 1) + ": what must come out? If nothing: > nothing");
+          "line "
+              + (at + 1)
+              + ": expected effects are missing; write '> nothing' if there are none");
     }
     List<String> actual = actual(world, input);
     List<String> wanted = expected.stream().map(line -> normal(world, line)).toList();
@@ -100,9 +111,9 @@ final class Scenario {
               + (at + 1)
               + ": "
               + text
-              + "\n  must give\n    "
+              + "\n  expected\n    "
               + String.join("\n    ", wanted)
-              + "\n  but gives\n    "
+              + "\n  but got\n    "
               + String.join("\n    ", actual));
     }
     return last;
@@ -124,7 +135,7 @@ final class Scenario {
     }
   }
 
-  /** The full text of an expected line, which may leave out what is 0 or none. */
+  /** Expands an expected line, which may omit default values, to its canonical form. */
   private String normal(ScenarioWorld world, String line) {
     String text = line.substring(1).strip();
     if (line.startsWith("!") || text.equals("nothing")) {
@@ -139,7 +150,7 @@ final class Scenario {
     String status = RecordText.write(world.status()) + " ";
     for (String part : text.contains("{") ? new String[] {text} : text.split(" ", -1)) {
       String full = ScenarioWorld.withPeers(part);
-      // Of a record the last components may be left out.
+      // An expectation may omit a record's trailing components.
       boolean holds =
           part.contains("{")
               ? status.contains(full) || status.contains(full.replaceFirst("}$", " "))

@@ -18,20 +18,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Brings a core to where a scenario begins, by inputs only: {@code n1 leader of n1 n2 n3, term 4,
- * log 1@1 2@2 3@4, durable 3, commit 1}. Election timeouts are drawn as t. A member nX has the
- * incarnation X, unless another is told.
+ * Drives a core into a scenario's initial state, using only ordinary inputs. For example: {@code n1
+ * leader of n1 n2 n3, term 4, log 1@1 2@2 3@4, durable 3, commit 1}. Entries are written as
+ * index@term. Election timeouts have no jitter, and node nX has incarnation X by default.
  *
  * <ul>
- *   <li>{@code follower}: {@code leader n2} was heard now, in replication 1; {@code verified 3} (or
- *       the commit index) is as far as its entries matched; {@code voted n2}.
- *   <li>{@code pre-candidate}, {@code candidate}: has just asked all; {@code ballot pending}.
- *   <li>{@code leader}: was elected now, in replication 1 and round 1; its first own entry is the
- *       no-op; each peer replicates, was sent all and has matched 0 or what {@code match n2=3}
- *       says; with {@code probing} none has answered its first probe.
- *   <li>{@code durable 2}: what stands behind is written and not durable yet; else all is.
- *   <li>{@code time 7000}: the replicated time of the last durable entry, ms.
- *   <li>{@code with preVote=false}: components of {@link CoreConfig} that are not as usual.
+ *   <li>{@code follower}: with {@code leader n2}, it has just heard from n2 on stream 1. {@code
+ *       verified 3} sets the matched prefix, which defaults to the commit index. {@code voted n2}
+ *       sets its vote.
+ *   <li>{@code pre-candidate}, {@code candidate}: it has just requested votes. With {@code ballot
+ *       pending}, its own vote is not yet durable.
+ *   <li>{@code leader}: it was just elected, uses stream 1 and round 1, and starts its term with a
+ *       no-op. All entries were sent, and match indexes are 0 unless set by {@code match n2=3}.
+ *       With {@code probing}, no follower has answered its first probe.
+ *   <li>{@code durable 2}: later entries are written but not durable. By default, all are durable.
+ *   <li>{@code time 7000}: the replicated time of the last durable entry, in milliseconds.
+ *   <li>{@code with preVote=false}: overrides components of {@link CoreConfig}.
  * </ul>
  */
 final class ScenarioSetup {
@@ -50,7 +52,7 @@ final class ScenarioSetup {
   private final EntryBatch log;
   private final ScenarioWorld world;
 
-  /** Write numbers by the last index of what they wrote. */
+  /** Write numbers, keyed by the last index of each write. */
   private final TreeMap<Long, Long> logWrites = new TreeMap<>();
 
   private long ballotWrite;
@@ -59,7 +61,8 @@ final class ScenarioSetup {
     String[] parts = text.split(", *", -1);
     Matcher first = FIRST.matcher(parts[0]);
     if (!first.matches()) {
-      throw new IllegalArgumentException("'" + parts[0] + "' is not: n1 leader of n1 n2 n3");
+      throw new IllegalArgumentException(
+          "cannot parse '" + parts[0] + "'; expected a form like 'n1 leader of n1 n2 n3'");
     }
     for (int i = 1; i < parts.length; i++) {
       String[] words = parts[i].split(" ", 2);
@@ -78,12 +81,13 @@ final class ScenarioSetup {
     setup.go();
     long commit = setup.world.status().commitIndex();
     if (commit != setup.number("commit", commit)) {
-      throw new IllegalArgumentException("commit is " + commit + " after: " + text);
+      throw new IllegalArgumentException(
+          "unexpected commit index " + commit + " after setup: " + text);
     }
     return setup.world;
   }
 
-  // ---- reading
+  // ---- parsing
 
   private String option(String name, String otherwise) {
     return options.getOrDefault(name, otherwise);
@@ -146,7 +150,7 @@ final class ScenarioSetup {
     return log.isEmpty() ? 0 : log.lastIndex();
   }
 
-  /** The first entry of a leader's own term. */
+  /** Returns the index of the first entry of the leader's term. */
   private long ownFrom() {
     long index = last() + 1;
     while (index > 1 && log.termAt(index - 1) == term) {
@@ -155,7 +159,7 @@ final class ScenarioSetup {
     return index;
   }
 
-  // ---- the ways to a beginning
+  // ---- reaching the initial state
 
   private void go() {
     step(new Input.Wake());
@@ -248,7 +252,7 @@ final class ScenarioSetup {
     step(new Input.Receive(message, ScenarioWorld.incarnationOf(message.from())));
   }
 
-  /** One step; whatever is to be sent goes out at once. */
+  /** Runs one step and immediately completes any entry sends that it requests. */
   private void step(Input input) {
     for (Effect effect : world.step(input)) {
       if (effect instanceof Effect.SaveBallot e) {

@@ -10,7 +10,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** Each rule of the core as text; {@code -Dscenarios=rewrite} writes what comes out instead. */
+/**
+ * Runs every {@link Scenario} file. {@code -Dscenarios=rewrite} updates the files with the actual
+ * effects.
+ */
 class ScenarioTest {
   static final Path FOLDER = Path.of("src/test/resources/scenarios");
 

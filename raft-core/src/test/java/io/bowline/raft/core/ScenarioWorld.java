@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** A core with a clock, and the short forms in which a scenario speaks of it. */
+/** A core with a virtual clock, and a parser for the shorthand used in scenario files. */
 final class ScenarioWorld {
   private static final Pattern SHORT_PEER =
       Pattern.compile("\\b(to|peer|votedFor)=n([0-9a-f]+)(?![#0-9a-f])");
@@ -37,7 +37,7 @@ final class ScenarioWorld {
     now += nanos;
   }
 
-  /** From now on times, and writes behind that one, count from 0. */
+  /** Makes later times relative to now, and write numbers relative to the given write. */
   void begin(long durableWrite) {
     timeBase = now;
     writeBase = durableWrite;
@@ -52,7 +52,7 @@ final class ScenarioWorld {
     return new Peer(id, incarnationOf(id));
   }
 
-  /** The directory of nX need not be told if it is the usual one. */
+  /** Expands each peer written as nX to include its default incarnation. */
   static String withPeers(String text) {
     return SHORT_PEER.matcher(text).replaceAll("$1=n$2#$2");
   }
@@ -62,7 +62,7 @@ final class ScenarioWorld {
         .deadlineNanos();
   }
 
-  /** A message is short for a Receive from its sender. */
+  /** Parses an input. A bare message is shorthand for an {@link Input.Receive} from its sender. */
   Input input(String text) {
     if (RecordText.namesOf(Message.class).containsKey(text.split(" ", 2)[0])) {
       Message message = RecordText.read(text, Message.class);
@@ -78,7 +78,7 @@ final class ScenarioWorld {
     return input;
   }
 
-  /** An effect as a scenario writes it; this node and its term need not be told. */
+  /** Parses an expected effect. Its sender and term default to those of this node. */
   Effect effect(String text) {
     String own = "from=" + status().self() + " term=" + status().term() + " ";
     String full = text;
@@ -90,7 +90,7 @@ final class ScenarioWorld {
     return RecordText.read(withPeers(full), Effect.class);
   }
 
-  /** The same effect with times and writes that count from the beginning. */
+  /** Returns the effect with times and write numbers relative to the start of the scenario. */
   Effect relative(Effect effect) {
     if (effect instanceof Effect.WakeAt e) {
       return new Effect.WakeAt(e.deadlineNanos() - timeBase);

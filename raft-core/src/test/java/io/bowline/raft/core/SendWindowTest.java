@@ -8,7 +8,10 @@ import java.util.ArrayDeque;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A window over a line with an endless queue, which entries and heartbeats share. */
+/**
+ * Tests {@link SendWindow} on a simulated link whose unbounded queue holds both entries and
+ * heartbeats.
+ */
 class SendWindowTest {
   private static final long MILLI = 1_000_000;
   private static final CoreConfig CONFIG =
@@ -26,7 +29,7 @@ class SendWindowTest {
           true,
           0);
 
-  /** A heartbeat has no bytes. */
+  /** A message in flight. A size of 0 marks a heartbeat. */
   private record Sent(long at, long bytes, long answeredAt) {}
 
   @ParameterizedTest
@@ -65,7 +68,9 @@ class SendWindowTest {
       }
     }
 
-    assertThat(longest).as("without an answer").isLessThan(CONFIG.electionTimeoutNanos());
+    assertThat(longest)
+        .as("longest time without heartbeat contact")
+        .isLessThan(CONFIG.electionTimeoutNanos());
     assertThat(carried).isGreaterThan(bytesPerMilli * 30_000 * 8 / 10);
   }
 }

@@ -20,8 +20,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three cores in virtual time on a quick network, whose disks force one thing after another: a
- * ballot takes two forces, all log writes that wait take one.
+ * Three cores in virtual time, with a fast network and slow disks. Each disk runs one fsync at a
+ * time. Writing the term and vote takes two fsyncs; queued log writes share one.
  */
 final class SlowGroup {
   private static final long MS = 1_000_000;
@@ -98,7 +98,10 @@ final class SlowGroup {
     machines.values().forEach(machine -> step(machine, new Input.Wake()));
   }
 
-  /** In ms, when there is a leader that all follow; or the limit. */
+  /**
+   * Runs until all nodes know the same leader or the limit passes, and returns the time in
+   * milliseconds.
+   */
   long elected(long limitMs) {
     while (now < limitMs * MS && leader() == null) {
       next();
@@ -106,7 +109,7 @@ final class SlowGroup {
     return now / MS;
   }
 
-  /** Lets time pass; with a proposal at the leader so often. */
+  /** Runs for {@code ms} milliseconds, proposing on the leader at the given interval. */
   void run(long ms, long proposeEachMs) {
     long end = now + ms * MS;
     for (long at = now; at < end; at += proposeEachMs * MS) {

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** When the next part of a snapshot may go to a peer. */
+/** Tests when the next snapshot chunk may be sent to a follower. */
 class SnapshotSendStateTest {
   private final SnapshotSendState sending = new SnapshotSendState();
 
@@ -15,7 +15,7 @@ class SnapshotSendStateTest {
   void aPartThatDidNotLeaveWaitsForAnAnswerOrForAnotherConnection() {
     sending.ask();
     sending.failed(100);
-    assertThat(sending.maySend(100)).as("nothing was heard").isFalse();
+    assertThat(sending.maySend(100)).as("the follower has not replied").isFalse();
 
     sending.alive(100, 10);
     assertThat(sending.maySend(99)).isFalse();
@@ -27,7 +27,7 @@ class SnapshotSendStateTest {
     assertThat(sending.maySend(101)).as("the connection is new").isTrue();
   }
 
-  /** As one does whose disk is full. */
+  /** Models a follower with a full disk. */
   @Test
   void aPeerThatKeepsNoPartGetsItAgainAfterGrowingPauses() {
     SnapshotId snapshot = new SnapshotId(7, 1);
@@ -44,6 +44,6 @@ class SnapshotSendStateTest {
     sending.has(snapshot, 100);
     sending.sent(snapshot, 1_000);
     sending.alive(1_030, 30);
-    assertThat(sending.maySend(1_030)).as("it has taken something since").isTrue();
+    assertThat(sending.maySend(1_030)).as("progress resets the backoff").isTrue();
   }
 }

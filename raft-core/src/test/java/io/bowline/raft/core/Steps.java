@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** All memberships on the way to a wish, as leaders would append them. */
+/** Computes the sequence of memberships that a leader would append for a change. */
 final class Steps {
   private Steps() {}
 
-  /** The one before, and then each entry; these stand at the indexes 1, 2 and 3. */
+  /** Returns the initial membership, followed by up to three entries at indexes 1, 2 and 3. */
   static List<Membership> of(
       Membership before, List<MemberChange> changes, Function<NodeId, @Nullable ReplicaInfo> met) {
     List<Membership> steps = new ArrayList<>(List.of(before));

@@ -24,9 +24,9 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** One core with the least of a runtime: entries in memory, a disk that makes writes durable. */
+/** One core with a minimal runtime: an in-memory log and a simulated disk. */
 final class TestNode {
-  /** A write: a ballot, or entries from an index on. */
+  /** A disk write of either the term and vote, or entries starting at index {@code first}. */
   record Write(long number, @Nullable Ballot ballot, long first, List<EntryBatch> entries) {}
 
   record Held(Effect.Send send) {}
@@ -39,21 +39,21 @@ final class TestNode {
   boolean up;
   int life;
 
-  /** What a restart finds. */
+  /** The term and vote that survive a restart. */
   Ballot durableBallot = Ballot.NONE;
 
   final List<EntryBatch> durableLog = new ArrayList<>();
 
   private final List<EntryBatch> wipedLog = new ArrayList<>();
 
-  /** What this process has. */
+  /** The current log, including entries that are not yet durable. */
   final List<EntryBatch> log = new ArrayList<>();
 
   final ArrayDeque<Write> writes = new ArrayDeque<>();
   final ArrayDeque<Held> held = new ArrayDeque<>();
   final ArrayDeque<Input> followUps = new ArrayDeque<>();
 
-  /** The entries of the message that is being stepped; null if it has none. */
+  /** The entries of the message being processed, or null if it has none. */
   @Nullable EntryBatch received;
 
   Message.@Nullable SnapshotChunk chunk;
@@ -61,13 +61,13 @@ final class TestNode {
   final Map<Long, Integer> proposed = new HashMap<>();
   long durableWrite;
 
-  /** The index of the newest snapshot on its disk, and behind which its core knows the log. */
+  /** The last index of the newest stored snapshot. */
   long snapshot;
 
   long beginsBehind;
   @Nullable SnapshotMeta newest;
 
-  /** What has come of a leader's. */
+  /** The snapshot being received from a leader, or null. */
   @Nullable SnapshotId partial;
 
   int parts;
@@ -137,7 +137,7 @@ final class TestNode {
     }
   }
 
-  /** An empty directory is another incarnation. */
+  /** Erases all stored state, which gives the node a new incarnation. */
   void wipe() {
     wipedLog.addAll(durableLog);
     durableLog.clear();
@@ -166,7 +166,7 @@ final class TestNode {
     return log.get((int) index - 1);
   }
 
-  /** Also what it held and acknowledged before it was wiped. */
+  /** Returns whether the entry is durable on this node, or was before the node was wiped. */
   boolean holdsDurably(EntryBatch entry) {
     return holds(durableLog, entry) || holds(wipedLog, entry);
   }
@@ -209,7 +209,10 @@ final class TestNode {
         .build();
   }
 
-  /** What may leave now: their write is durable and their term not over. */
+  /**
+   * Removes and returns the held messages whose write is durable, dropping those of past terms.
+   * Adds their recipients to {@code to}.
+   */
   List<Message> released(List<Peer> to) {
     List<Message> messages = new ArrayList<>();
     for (int i = held.size(); i > 0; i--) {

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The cases of other projects, from {@code -Dbowline.testdata=DIR}; by default the folder {@code
- * shared/testdata} beside the project, and skipped where that is not there.
+ * Locates test cases from other Raft projects in {@code -Dbowline.testdata=DIR}. The default is
+ * {@code shared/testdata} next to the project; tests are skipped if that default folder is missing.
  */
 final class Testdata {
   private Testdata() {}
 
-  /** All of one kind, in the order of their names. */
+  /** Returns the files of one category, sorted by name. */
   static List<Path> files(String kind) throws IOException {
     String given = System.getProperty("bowline.testdata");
     Path root = Path.of("..");

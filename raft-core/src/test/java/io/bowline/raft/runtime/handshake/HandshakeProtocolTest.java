@@ -247,7 +247,7 @@ class HandshakeProtocolTest {
 
     protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.complete(others))));
 
-    assertThat(fromThem.refused).singleElement().asString().contains("founded apart");
+    assertThat(fromThem.refused).singleElement().asString().contains("bootstrapped separately");
     assertThat(refusals).isEqualTo(fromThem.refused);
     refusals.clear();
   }
