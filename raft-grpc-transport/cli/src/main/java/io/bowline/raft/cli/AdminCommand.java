@@ -20,16 +20,17 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 
-/** An operator's work on nodes that run. */
+/** The {@code admin} command, which inspects and administers running nodes. */
 @Command(
     name = "admin",
     mixinStandardHelpOptions = true,
     scope = ScopeType.INHERIT,
     synopsisSubcommandLabel = "COMMAND",
-    description = "Looks at running nodes, and changes their groups.",
-    footer = "Exit code: 0 done, 1 refused, 2 wrong usage, 3 it may be done, 4 nobody answers.")
+    description = "Inspects running nodes and administers their groups.",
+    footer =
+        "Exit code: 0 done, 1 refused, 2 wrong usage, 3 outcome unknown, 4 no node " + "responded.")
 final class AdminCommand extends ChangeCommands {
-  @Command(description = "Prints what each node says of itself.")
+  @Command(description = "Prints the status of each node.")
   int status(@Mixin Watch watch) throws InterruptedException {
     return watch.each(remote, survey -> StatusTables.status(remote, survey));
   }
@@ -39,8 +40,8 @@ final class AdminCommand extends ChangeCommands {
     return watch.each(remote, survey -> StatusTables.members(remote, survey));
   }
 
-  @Command(description = "Prints what happens from now on, until Ctrl-C.")
-  @SuppressWarnings("try") // the follower is only to be closed
+  @Command(description = "Prints new events until Ctrl-C.")
+  @SuppressWarnings("try") // the resource works in the background and is only closed here
   int events(@Mixin Watch watch) throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
       Survey first = remote.survey(admin);
@@ -61,14 +62,13 @@ final class AdminCommand extends ChangeCommands {
     return Remote.DONE;
   }
 
-  @Command(
-      description = "Serves a page that shows all groups, to this machine alone, until Ctrl-C.")
+  @Command(description = "Serves a live view of all groups on localhost until Ctrl-C.")
   int view(
       @Option(
               names = "--port",
               paramLabel = "PORT",
               defaultValue = "7480",
-              description = "Default: 7480; 0 is any.")
+              description = "HTTP port; 0 picks a free one. Default: 7480.")
           int port,
       @Mixin Watch watch)
       throws InterruptedException {
@@ -79,11 +79,13 @@ final class AdminCommand extends ChangeCommands {
       Thread.sleep(watch.span().toMillis());
       return Remote.DONE;
     } catch (IOException e) {
-      return remote.tell(Errand.refused("PORT_TAKEN", e.getMessage() + ": give another --port"));
+      return remote.tell(Errand.refused("PORT_TAKEN", e.getMessage() + ": choose another --port"));
     }
   }
 
-  @Command(description = "Makes that voter the leader, or the one that is ready first.")
+  @Command(
+      description =
+          "Transfers leadership to voter ID, or by default to the first voter that is ready.")
   int transfer(@Parameters(paramLabel = "ID", arity = "0..1", defaultValue = "") String id)
       throws InterruptedException {
     return remote.tell(ask(group -> AdminRequest.newBuilder().setTransfer(id)));
@@ -91,7 +93,8 @@ final class AdminCommand extends ChangeCommands {
 
   @Command(
       name = "hand-over",
-      description = "Has the first of --nodes lead no group; for the hook before it is stopped.")
+      description =
+          "Moves all leadership off the first node in --nodes, for use in a pre-stop hook.")
   int handOver() throws InterruptedException {
     remote.only = true;
     remote.nodes = remote.nodes().subList(0, 1);
@@ -119,13 +122,13 @@ final class AdminCommand extends ChangeCommands {
     }
   }
 
-  @Command(description = "Takes a snapshot now: on the leader, or with --only on that node.")
+  @Command(
+      description = "Takes a snapshot on the leader, or with --only on the first node in --nodes.")
   int snapshot() throws InterruptedException {
     return remote.tell(ask(group -> AdminRequest.newBuilder().setSnapshot(true)));
   }
 
-  @Command(
-      description = "Writes a backup into a new file, which is whole and durable or not there.")
+  @Command(description = "Writes a backup to a new file, which appears only when it is complete.")
   int backup(@Parameters(paramLabel = "FILE") Path file) throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
       return remote.tell(
@@ -134,17 +137,17 @@ final class AdminCommand extends ChangeCommands {
     }
   }
 
-  @Command(description = "Sends a backup to the first of --nodes, which founds --group anew of it.")
+  @Command(description = "Restores a backup as the new group --group on the first node in --nodes.")
   int restore(@Parameters(paramLabel = "FILE") Path file, @Mixin NewGroup made) {
     String address = remote.nodes().get(0);
     if (remote.group.isEmpty()) {
-      throw remote.misuse("name the new group by --group");
+      throw remote.misuse("--group is required: specify the ID of the new group");
     }
     String twice = made.doneBefore(file, remote.group);
     if (twice != null) {
       return remote.tell(Errand.refused("NOT_RESTORED", twice));
     } else if (!Files.isReadable(file)) {
-      throw remote.misuse(file + " cannot be read: name a backup");
+      throw remote.misuse(file + " cannot be read: specify a backup file");
     }
     try (GrpcAdmin admin = remote.connect()) {
       Survey there = Survey.only(admin, List.of(address), "", Duration.ofSeconds(5));
@@ -166,7 +169,8 @@ final class AdminCommand extends ChangeCommands {
       return AdminOutcome.newBuilder()
           .setKind(AdminOutcome.Kind.UNKNOWN)
           .setMessage(
-              e.getMessage() + ": look at that node's status; a large backup needs --within")
+              e.getMessage()
+                  + ": check the node's status; a large backup may need a longer --within")
           .build();
     }
   }

@@ -12,7 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A backup on its way into a file: under another name until it is whole and durable. */
+/** Downloads a backup to a temporary file, and renames the file once it is complete and fsynced. */
 final class BackupDownload {
   private final Path file;
   private @Nullable IOException failure;
@@ -23,13 +23,13 @@ final class BackupDownload {
 
   AdminOutcome by(Errand errand) throws InterruptedException {
     if (Files.exists(file)) {
-      return Errand.refused("SINK_FAILED", file + " is there already: name a new file");
+      return Errand.refused("SINK_FAILED", file + " already exists: specify a new file");
     }
     try {
       Path directory = Objects.requireNonNull(file.getParent());
       Path part =
           Files.createTempFile(
-              directory, file.getFileName() + ".", ".part"); // only its owner reads it
+              directory, file.getFileName() + ".", ".part"); // readable only by its owner
       try {
         AdminOutcome outcome = fill(errand, part);
         if (outcome.getKind() == AdminOutcome.Kind.DONE) {
@@ -43,7 +43,7 @@ final class BackupDownload {
         Files.deleteIfExists(part);
       }
     } catch (IOException e) {
-      return Errand.refused("SINK_FAILED", e + ": name a file that can be written");
+      return Errand.refused("SINK_FAILED", e + ": specify a writable path");
     }
   }
 
@@ -59,13 +59,18 @@ final class BackupDownload {
                   failure = e;
                   throw e;
                 }
-                errand.news(Table.bytes(out.position()) + " are here");
+                errand.news(Table.bytes(out.position()) + " received");
               });
       if (failure != null) {
         throw failure;
       } else if (outcome.getKind() == AdminOutcome.Kind.DONE && outcome.getBytes() != out.size()) {
         return Errand.refused(
-            "CUT_SHORT", out.size() + " of " + outcome.getBytes() + " bytes have come: ask again");
+            "CUT_SHORT",
+            "received only "
+                + out.size()
+                + " of "
+                + outcome.getBytes()
+                + " bytes: retry the backup");
       }
       out.force(true);
       return outcome;

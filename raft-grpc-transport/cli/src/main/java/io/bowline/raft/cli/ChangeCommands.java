@@ -21,21 +21,23 @@ import picocli.CommandLine.ScopeType;
 
 /** The commands that change a group's members or settings. */
 abstract class ChangeCommands {
-  /** How a change is made. */
+  /** Options shared by all membership and settings changes. */
   static final class How {
     @Option(
         names = "--at",
         paramLabel = "INDEX",
-        description = "Only if the membership is still that of this index.")
+        description = "Apply the change only if the current membership has this log index.")
     @Nullable Long at;
 
-    @Option(names = "--force", description = "Even if the group may serve nobody afterwards.")
+    @Option(
+        names = "--force",
+        description = "Apply the change even if the group may become unavailable.")
     boolean force;
 
     @Option(
         names = "--within-bytes",
         paramLabel = "BYTES",
-        description = "The most that a learner is sent.")
+        description = "Maximum bytes to send to a learner while it catches up.")
     long bytes;
   }
 
@@ -45,10 +47,10 @@ abstract class ChangeCommands {
       names = "--within",
       scope = ScopeType.INHERIT,
       paramLabel = "SECONDS",
-      description = "How long it may take. Default: 60.")
+      description = "Timeout of the operation. Default: 60.")
   long withinSeconds = 60;
 
-  /** Of whoever leads. */
+  /** Sends the request to the group's leader and waits for the outcome. */
   final AdminOutcome ask(Function<GroupView, AdminRequest.Builder> request)
       throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
@@ -76,7 +78,9 @@ abstract class ChangeCommands {
     return WishStep.newBuilder().setKind(kind).setId(id);
   }
 
-  @Command(name = "add", description = "Adds a node that joins: it catches up, and then votes.")
+  @Command(
+      name = "add",
+      description = "Adds a joining node, which becomes a voter after it catches up.")
   public int add(
       @Parameters(paramLabel = "ID") String id,
       @Parameters(paramLabel = "HOST:PORT") String address,
@@ -85,7 +89,9 @@ abstract class ChangeCommands {
     return change(how, step(WishStep.Kind.ADD, id).setAddress(address));
   }
 
-  @Command(name = "add-learner", description = "Adds a node that has all and never votes.")
+  @Command(
+      name = "add-learner",
+      description = "Adds a learner, which replicates the log but does not vote.")
   public int addLearner(
       @Parameters(paramLabel = "ID") String id,
       @Parameters(paramLabel = "HOST:PORT") String address,
@@ -94,19 +100,19 @@ abstract class ChangeCommands {
     return change(how, step(WishStep.Kind.ADD_LEARNER, id).setAddress(address));
   }
 
-  @Command(name = "promote", description = "Makes a voter of a learner.")
+  @Command(name = "promote", description = "Promotes a learner to voter.")
   public int promote(@Parameters(paramLabel = "ID") String id, @Mixin How how)
       throws InterruptedException {
     return change(how, step(WishStep.Kind.PROMOTE, id));
   }
 
-  @Command(name = "demote", description = "Makes a learner of a voter.")
+  @Command(name = "demote", description = "Demotes a voter to learner.")
   public int demote(@Parameters(paramLabel = "ID") String id, @Mixin How how)
       throws InterruptedException {
     return change(how, step(WishStep.Kind.DEMOTE, id));
   }
 
-  @Command(name = "remove", description = "Removes a voter, for good.")
+  @Command(name = "remove", description = "Removes a voter permanently.")
   public int remove(@Parameters(paramLabel = "ID") String id, @Mixin How how)
       throws InterruptedException {
     return change(how, step(WishStep.Kind.REMOVE, id));
@@ -120,7 +126,7 @@ abstract class ChangeCommands {
 
   @Command(
       name = "replace",
-      description = "Puts a node that joins in a member's place; ID may be OLD.")
+      description = "Replaces member OLD with a joining node, which may have the same ID.")
   public int replace(
       @Parameters(paramLabel = "OLD") String old,
       @Parameters(paramLabel = "ID") String id,
@@ -130,7 +136,7 @@ abstract class ChangeCommands {
     return change(how, step(WishStep.Kind.REPLACE, id).setAddress(address).setOld(old));
   }
 
-  @Command(name = "move", description = "Says where a member is found from now on.")
+  @Command(name = "move", description = "Changes a member's address.")
   public int move(
       @Parameters(paramLabel = "ID") String id,
       @Parameters(paramLabel = "HOST:PORT") String address,
@@ -139,7 +145,7 @@ abstract class ChangeCommands {
     return change(how, step(WishStep.Kind.MOVE, id).setAddress(address));
   }
 
-  @Command(description = "Gives a member a priority as leader, and attributes.")
+  @Command(description = "Sets a member's leader priority and attributes.")
   public int describe(
       @Parameters(paramLabel = "ID") String id,
       @Parameters(paramLabel = "PRIORITY") int priority,
@@ -153,8 +159,7 @@ abstract class ChangeCommands {
             .addAllAttributes(attributes == null ? List.of() : attributes));
   }
 
-  @Command(
-      description = "Changes the bounds of sessions and leases; those that are not named stay.")
+  @Command(description = "Changes the given session and lease limits, and keeps the others.")
   public int set(
       @Option(names = "--session-seconds", paramLabel = "N") Optional<Long> seconds,
       @Option(names = "--sessions", paramLabel = "N") Optional<Integer> sessions,
@@ -178,7 +183,7 @@ abstract class ChangeCommands {
 
   @Command(
       name = "raise-feature-level",
-      description = "Lets the library write a newer format; no way back.")
+      description = "Irreversibly allows the library to write a newer format.")
   public int raiseFeatureLevel(@Parameters(paramLabel = "LEVEL") int level, @Mixin How how)
       throws InterruptedException {
     return change(how, step(WishStep.Kind.RAISE_FEATURE_LEVEL, "").setLevel(level));
@@ -186,13 +191,13 @@ abstract class ChangeCommands {
 
   @Command(
       name = "raise-application-level",
-      description = "The same for the application's commands.")
+      description = "Irreversibly allows the application to use newer commands.")
   public int raiseApplicationLevel(@Parameters(paramLabel = "LEVEL") int level, @Mixin How how)
       throws InterruptedException {
     return change(how, step(WishStep.Kind.RAISE_APPLICATION_LEVEL, "").setLevel(level));
   }
 
-  @Command(description = "Ends the change that waits, whoever has asked it.")
+  @Command(description = "Cancels the pending membership change, regardless of who requested it.")
   public int cancel() throws InterruptedException {
     return remote.tell(ask(group -> AdminRequest.newBuilder().setCancel(true)));
   }

@@ -17,7 +17,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The things that are wrong in a survey, each in a sentence with the way out. */
+/** Finds problems in the status that the nodes report, and describes each with its remedy. */
 final class Diagnosis {
   private static final long CLOCK_MILLIS = 500;
   private static final int CERTIFICATE_DAYS = 14;
@@ -61,7 +61,8 @@ final class Diagnosis {
         long ahead = answer.clockAheadMillis();
         when(
             Math.abs(ahead) > CLOCK_MILLIS,
-            "the clock of %s is %.1f s %s this machine's: certificates and logs go by it, so set both by NTP",
+            "the clock of %s is %.1f s %s this machine's: synchronize both with "
+                + "NTP, because certificate checks and log timestamps depend on the time",
             host.getNode(),
             Math.abs(ahead) / 1e3,
             ahead > 0 ? "ahead of" : "behind");
@@ -74,7 +75,7 @@ final class Diagnosis {
     }
     List<HostView> hosts = survey.hosts();
     differ(
-        "the clusters",
+        "the cluster IDs",
         hosts,
         HostView::getNode,
         HostView::getCluster,
@@ -87,7 +88,7 @@ final class Diagnosis {
         "finish the upgrade");
   }
 
-  /** Names who has which value, if there are several. */
+  /** Reports which nodes have which value, unless all values are equal. */
   private <T> void differ(
       String what,
       List<T> all,
@@ -115,13 +116,14 @@ final class Diagnosis {
     Function<Survey.Seen, String> node = seen -> seen.host().getNode();
     when(
         !best.hasMayFail(),
-        "group %s has no leader among those that answer: see docs/operations/no-leader.md",
+        "group %s has no leader among the reachable nodes: see " + "docs/operations/no-leader.md",
         id);
     long voters =
         best.getMembersList().stream().filter(member -> member.getRole().equals("VOTER")).count();
     when(
         best.hasMayFail() && best.getMayFail() < 1,
-        "group %s stops if one more of its %d voters fails: bring back the silent ones, or add one",
+        "group %s loses its quorum if one more of its %d voters fails: bring back "
+            + "any unreachable voters, or add a voter",
         id,
         voters);
     best.getMembersList().stream()
@@ -129,11 +131,11 @@ final class Diagnosis {
         .forEach(member -> member(id, member));
     all.forEach(seen -> node(id, seen.host().getNode(), seen.group(), best));
     differ(
-        "the foundings of group " + id,
+        "the bootstrap IDs of group " + id,
         all.stream().filter(seen -> !seen.group().getFounding().isEmpty()).toList(),
         node,
         seen -> seen.group().getFounding(),
-        "they are two groups and never meet, so stop one");
+        "these are two groups that can never merge, so stop one of them");
     differ(
         "the application levels of group " + id,
         all,
@@ -142,11 +144,11 @@ final class Diagnosis {
         "finish the upgrade");
     for (String setting : new TreeSet<>(best.getConfigMap().keySet())) {
       differ(
-          "the settings " + setting + " of group " + id,
+          "the values of " + setting + " in group " + id,
           all,
           node,
           seen -> seen.group().getConfigOrDefault(setting, "none"),
-          "give all the same, unless it is meant");
+          "use one value on all nodes unless the difference is intended");
     }
   }
 
@@ -155,15 +157,15 @@ final class Diagnosis {
     String who = member.getId() + " of group " + group;
     when(
         !seen.getAlive(),
-        "%s is not heard by its leader: %s",
+        "%s is not responding to its leader: %s",
         who,
         seen.getTrouble().isEmpty()
-            ? "look at its log and at the network between them"
+            ? "check its log output and the network between the two nodes"
             : seen.getTrouble());
     when(seen.getAlive() && !seen.getTrouble().isEmpty(), "%s: %s", who, seen.getTrouble());
     when(
         seen.getAlive() && seen.getLagBytes() > LAG_BYTES,
-        "%s lacks %d entries, %s: if that does not fall, look at its disk and its network",
+        "%s lags by %d entries (%s): if the lag does not shrink, check its disk and" + " network",
         who,
         seen.getLagEntries(),
         Table.bytes(seen.getLagBytes()));
@@ -180,11 +182,13 @@ final class Diagnosis {
                             || member.getIncarnation().equals(own.getIncarnation())));
     when(
         !counts,
-        "%s runs, and nobody counts it: the membership does not name its directory, so add it, replace its id by it, or stop it",
+        "%s is running but is not a member: its incarnation is not in the "
+            + "membership. Add it, use it to replace the member with the same ID, or stop"
+            + " it",
         who);
     when(
         counts && !own.getTrouble().isEmpty(),
-        "%s does not serve, %s: see docs/operations/health.md",
+        "%s is not serving (%s): see docs/operations/health.md",
         who,
         own.getTrouble());
     when(
@@ -195,7 +199,7 @@ final class Diagnosis {
     long needed = Math.max(LEAST_DISK_BYTES, 2 * own.getSnapshotBytes());
     when(
         own.hasUsableBytes() && own.getUsableBytes() < needed,
-        "%s has %s free on its disk: give it %s at least",
+        "%s has %s free on its disk: provide at least %s",
         who,
         Table.bytes(own.getUsableBytes()),
         Table.bytes(needed));

@@ -12,8 +12,8 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "doctor",
     mixinStandardHelpOptions = true,
-    description = "Asks all members, and says what is wrong.",
-    footer = "Exit code: 0 nothing, 1 something, 2 wrong usage, 4 nobody answers.")
+    description = "Checks all members and reports problems.",
+    footer = "Exit code: 0 no problems, 1 problems found, 2 wrong usage, 4 no node responded.")
 final class DoctorCommand implements Callable<Integer> {
   @Mixin Remote remote = new Remote();
   @Mixin Watch watch = new Watch();

@@ -19,11 +19,14 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** One request on its way to whoever leads, for as long as it may take. */
+/**
+ * Runs one admin request: finds the leader, sends the request, prints progress and retries until
+ * the timeout. Used by one thread, apart from the progress timer.
+ */
 final class Errand {
   static final String NO_ANSWER = "NO_ANSWER";
 
-  /** Beyond its time, for the node's own word on it. */
+  /** Added to the RPC deadline so that the node can report its own timeout first. */
   private static final Duration GRACE = Duration.ofSeconds(10);
 
   private static final long PAUSE_MILLIS = 200;
@@ -34,7 +37,7 @@ final class Errand {
   private final long beganNanos = System.nanoTime();
   private volatile String news = "";
 
-  /** Of the last attempt, if what it asked may be done. */
+  /** Outcome of an earlier attempt whose change may have been applied, or null if there is none. */
   private @Nullable AdminOutcome unknown;
 
   private long readIndex;
@@ -53,7 +56,7 @@ final class Errand {
         .build();
   }
 
-  /** Why nobody has given a status. */
+  /** Returns the refusal for a survey that no node answered, with each address's error. */
   static AdminOutcome silence(Survey survey) {
     return refused(
         NO_ANSWER,
@@ -63,14 +66,14 @@ final class Errand {
             + "; check --nodes and --tls");
   }
 
-  /** Is shown each second while the request runs. */
+  /** Sets the progress message that is printed every second while the request runs. */
   void news(String line) {
     news = line;
   }
 
   /**
-   * The request is made of the leader's picture. A change that may be done is asked again under the
-   * index that it was first asked with, so it is done once.
+   * Builds the request from the leader's status and sends it. A change with an unknown outcome is
+   * retried with its original expected membership index, so it is applied at most once.
    */
   AdminOutcome run(Function<GroupView, AdminRequest.Builder> request, GrpcAdmin.Receiver parts)
       throws InterruptedException {
@@ -102,11 +105,14 @@ final class Errand {
       return silence(survey);
     } else if (groups.size() > 1) {
       throw remote.misuse(
-          "they serve " + groups.size() + " groups: name one by --group; status lists them");
+          "the nodes host "
+              + groups.size()
+              + " groups: select one with --group (bowline admin status lists them)");
     } else if (groups.isEmpty()) {
       return refused(
           "NOT_SERVED",
-          "no such group is served there, or this certificate may not see it: status without --group lists those that are");
+          "the nodes do not host this group, or this certificate has no access to "
+              + "it: run bowline admin status without --group to list the groups");
     }
     Survey.Seen target = groups.values().iterator().next().get(0);
     AdminRequest.Builder asked = request.apply(target.group()).setGroup(target.group().getGroup());
@@ -138,13 +144,13 @@ final class Errand {
                   CatchUpView now = reply.getProgress();
                   news(
                       now.getId()
-                          + " catches up: "
+                          + " is catching up: "
                           + Table.bytes(now.getBytes())
                           + " sent, "
                           + Table.bytes(now.getBytesPerSecond())
-                          + " a second, "
+                          + "/s, "
                           + now.getLagEntries()
-                          + " entries to go");
+                          + " entries remaining");
                 } else {
                   parts.accept(reply);
                 }
@@ -153,8 +159,8 @@ final class Errand {
     } catch (IOException e) {
       String wayOut =
           request.hasChange()
-              ? "ask again with --at " + request.getChange().getAt()
-              : "look at the status, and ask again";
+              ? "retry with --at " + request.getChange().getAt()
+              : "check the status and retry";
       return AdminOutcome.newBuilder()
           .setKind(AdminOutcome.Kind.UNKNOWN)
           .setIndex(request.getChange().getAt())
@@ -180,7 +186,7 @@ final class Errand {
               .flatMap(view -> view.getSnapshotWorkList().stream())
               .map(StatusTables::work)
               .findFirst()
-              .orElse("waits for " + target.host().getNode());
+              .orElse("waiting for " + target.host().getNode());
     }
     return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos) + " s: " + line;
   }

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** What a command has found: a line for each in words, or one line of JSON for all. */
+/** The named values that make up a command's result, printed as text or as one line of JSON. */
 final class Facts {
   private static final Gson GSON = new Gson();
 
   private final Map<String, Object> all = new LinkedHashMap<>();
 
-  /** Whose a directory is. */
+  /** Starts a result with the identity fields of a data directory. */
   static Facts of(Identity identity) {
     return new Facts()
         .add("node", identity.node())
@@ -30,7 +30,7 @@ final class Facts {
     return this;
   }
 
-  /** All in one line, in words too. */
+  /** Prints all fields on one line in either format. */
   void printLine(boolean json) {
     if (json) {
       print(true);

@@ -11,21 +11,22 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Says how far the founding of a stopped node's directory is. */
+/** The {@code founding} command, which prints the bootstrap state of a stopped node. */
 @Command(
     name = "founding",
     mixinStandardHelpOptions = true,
     description = {
-      "Reads whose a directory is and how far its founding is, and changes nothing. Stop the node",
-      "first. Exit code: 0 the founding is not complete, 3 it is or was, or the directory is",
-      "fenced, so that it may have acknowledged writes, 2 it cannot be read, which counts as 3."
+      "Prints the identity and bootstrap state of a data directory.",
+      "Stop the node first. The directory is not changed.",
+      "Exit code: 0 bootstrap never completed; 3 it completed or the directory is "
+          + "fenced, so the node may have acknowledged writes; 2 unreadable (treat as 3)."
     })
 final class FoundingCommand implements Callable<Integer> {
   private static final int NOT_COMPLETE = 0;
   private static final int NOT_READ = 2;
   private static final int MAY_HAVE_ACKNOWLEDGED = 3;
 
-  @Parameters(paramLabel = "DIR", description = "The directory that a node was given for a group.")
+  @Parameters(paramLabel = "DIR", description = "The node's data directory for the group.")
   Path directory = Path.of("");
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();

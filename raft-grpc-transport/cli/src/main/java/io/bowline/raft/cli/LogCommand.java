@@ -22,14 +22,14 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** Looks at the log in a stopped node's directory. */
+/** The {@code log} command, which inspects the log in a stopped node's data directory. */
 @Command(
     name = "log",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
     description = {
-      "Reads term, vote and log in a node's directory, and changes nothing. Stop the node first.",
-      "Exit code: 0 it is whole, as far as it was read, 1 it is damaged, 2 it cannot be read."
+      "Inspects a stopped node's term, vote and log without changing them.",
+      "Exit code: 0 the data that was read is intact, 1 corrupt, 2 unreadable."
     })
 final class LogCommand {
   private static final int WHOLE = 0;
@@ -40,15 +40,14 @@ final class LogCommand {
   @Option(
       names = "--json",
       scope = ScopeType.INHERIT,
-      description = "One JSON object a line, for programs.")
+      description = "Print one JSON object per line.")
   boolean json;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
-  @Command(description = "Says whose it is, its term and its vote; reads no entry.")
+  @Command(description = "Prints the identity, term and vote without reading entries.")
   int info(
-      @Parameters(paramLabel = "DIR", description = "The directory that a node was given.")
-          Path directory) {
+      @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
     LogInspector found = open(directory);
     if (found == null) {
       return NOT_READ;
@@ -64,12 +63,11 @@ final class LogCommand {
 
   @Command(
       description = {
-        "Reads all of it as the next start of the node does, and says what that start will find;",
-        "or what is damaged, and the ways out."
+        "Verifies the entire log as node startup would.",
+        "Prints the log's range, or any corruption and how to repair it."
       })
   int verify(
-      @Parameters(paramLabel = "DIR", description = "The directory that a node was given.")
-          Path directory) {
+      @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
     return read(
         directory,
         log -> {
@@ -87,18 +85,20 @@ final class LogCommand {
         });
   }
 
-  @Command(description = "Prints the entries, a line each: index, term, type, time and bytes.")
+  @Command(description = "Prints the index, term, type, time and size of each entry.")
   int dump(
-      @Parameters(paramLabel = "DIR", description = "The directory that a node was given.")
-          Path directory,
-      @Option(names = "--from", description = "The first index; default: the first that is here.")
+      @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory,
+      @Option(
+              names = "--from",
+              description = "First index to print. Default: the start of the log.")
           long from,
       @Option(
               names = "--to",
               defaultValue = "9223372036854775807",
-              description = "The last index; default: the last that is here.")
+              description = "Last index to print. Default: the end of the log.")
           long to,
-      @Option(names = "--payload", description = "With each payload, in Base64.") boolean payload) {
+      @Option(names = "--payload", description = "Include each payload in Base64.")
+          boolean payload) {
     return read(
         directory,
         log -> {
@@ -117,8 +117,8 @@ final class LogCommand {
 
   @Command(
       description = {
-        "Reads all of a host directory as the next start does, and prints its groups, a line each;",
-        "or what is damaged, and the ways out."
+        "Verifies a host directory's shared log and lists its groups.",
+        "Reports any corruption and how to repair it."
       })
   int groups(@Parameters(paramLabel = "DIR", description = "A host directory.") Path directory) {
     HostLogInspector found;
@@ -166,7 +166,7 @@ final class LogCommand {
     facts.printLine(json);
   }
 
-  /** Looks at a log that is whole. */
+  /** An action on a log that has passed verification. */
   private interface Look {
     void at(LogInspector.Log log) throws IOException;
   }
@@ -189,7 +189,9 @@ final class LogCommand {
     return NewerFormatException.caused(e) || isOfTheSystem(e) ? NOT_READ : DAMAGED;
   }
 
-  /** A file that the system does not hand over may be whole. */
+  /**
+   * Returns whether an operating system I/O error caused the failure. The file may then be intact.
+   */
   private static boolean isOfTheSystem(IOException error) {
     for (Throwable at = error; at != null; at = at.getCause()) {
       if (at instanceof IOException && !(at instanceof StorageException)) {
@@ -205,7 +207,7 @@ final class LogCommand {
     } catch (StorageException e) {
       say(
           isOfAHost(directory)
-              ? new StorageException(directory + " is a host directory: tools log groups reads it")
+              ? new StorageException(directory + " is a host directory: use bowline log groups")
               : e);
       return null;
     }

@@ -13,21 +13,21 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The settings of a group that is made of a backup, and the receipt which keeps it from being made
- * twice.
+ * Options for a group that is restored from a backup. Also manages the receipt file that prevents
+ * restoring the same group twice.
  */
 final class NewGroup {
-  @Option(names = "--cluster", required = true, description = "Of the new group.")
+  @Option(names = "--cluster", required = true, description = "Cluster ID of the new group.")
   String cluster = "";
 
-  @Option(names = "--session-seconds", description = "The lifetime of a session that is not used.")
+  @Option(names = "--session-seconds", description = "Seconds after which an idle session expires.")
   long sessionSeconds =
       Duration.ofNanos(GroupSettings.defaults().sessionLifetimeNanos()).toSeconds();
 
-  @Option(names = "--sessions", description = "How many there may be.")
+  @Option(names = "--sessions", description = "Maximum number of sessions.")
   int sessions = GroupSettings.defaults().maxSessions();
 
-  @Option(names = "--lease-millis", description = "The longest lease; 0 allows none.")
+  @Option(names = "--lease-millis", description = "Maximum lease duration; 0 disables leases.")
   long leaseMillis;
 
   GroupSettings settings() {
@@ -56,17 +56,22 @@ final class NewGroup {
     return request.build();
   }
 
-  /** Beside the backup: no node knows of another one. */
+  /**
+   * The receipt is stored next to the backup, because a node cannot detect a restore on another
+   * node.
+   */
   private Path receipt(Path backup, String group) {
     return Path.of(backup + "." + cluster + "." + group + ".restored");
   }
 
-  /** Why it is not restored again; null if it never was. */
+  /** Returns an error message if the backup was already restored as this group, otherwise null. */
   @Nullable String doneBefore(Path backup, String group) {
     Path receipt = receipt(backup, group);
     return Files.exists(receipt)
         ? backup
-            + " was restored as this cluster and group before, and a second time makes a second group of the same name: let this node join the first; if that is gone, remove "
+            + " was restored as this cluster and group before. Restoring it again would "
+            + "create a second group with the same name. Join this node to the existing "
+            + "group or, if that group is gone, delete "
             + receipt
         : null;
   }
@@ -75,7 +80,8 @@ final class NewGroup {
     try {
       Files.writeString(receipt(backup, group), where + "\n");
     } catch (IOException e) {
-      warning.accept("no receipt can be written, so nothing stops a second restore: " + e);
+      warning.accept(
+          "cannot write the receipt file, so a duplicate restore will not be detected: " + e);
     }
   }
 }

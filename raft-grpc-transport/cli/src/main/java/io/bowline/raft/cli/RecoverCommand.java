@@ -19,54 +19,62 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Lets a group that has lost its majority go on from one stopped node's directory. */
+/** The {@code recover} command, which rebuilds a group from one stopped node after quorum loss. */
 @Command(
     name = "recover",
     mixinStandardHelpOptions = true,
     description = {
-      "For a group that has lost its majority for good: founds it anew with this member alone and",
-      "what its directory holds. Writes that only the others had are lost. Stop all members and",
-      "copy the directory first: docs/operations/recover.md.",
-      "Exit code: 0 it is done, 1 refused and unchanged, 2 it cannot be read or written."
+      "Recovers a group that has permanently lost its majority.",
+      "This node becomes the only member. Writes that only other members stored are" + " lost.",
+      "Stop all members and copy the directory first; see docs/operations/recover.md.",
+      "Exit code: 0 recovered, 1 refused (nothing changed), 2 read or write error."
     })
 final class RecoverCommand implements Callable<Integer> {
   private static final int DONE = 0;
   private static final int REFUSED = 1;
   private static final int FAILED = 2;
 
-  @Parameters(paramLabel = "DIR", description = "The directory that a node was given for a group.")
+  @Parameters(paramLabel = "DIR", description = "The node's data directory for the group.")
   Path directory = Path.of("");
 
-  @Option(names = "--dry-run", description = "Says what it would do, and changes nothing.")
+  @Option(names = "--dry-run", description = "Print the recovery plan without changing anything.")
   boolean dryRun;
 
   @Option(
       names = "--other",
       paramLabel = "DIR",
-      description = "The directory of another survivor, or a copy: refuses if that one has more.")
+      description =
+          "Another survivor's directory, or a copy of it. Recovery is refused if its "
+              + "log is more up to date.")
   List<Path> others = new ArrayList<>();
 
   @Option(
       names = "--drop-tail",
-      description = "Drops the entries above the last known commit; some may be acknowledged.")
+      description =
+          "Drop the entries after the last known commit index, which may include "
+              + "acknowledged writes.")
   boolean dropsTail;
 
   @Option(
       names = "--applied",
       paramLabel = "INDEX",
-      description = "The last index in a state machine's own store: nothing up to it is dropped.")
+      description =
+          "Last index in a durable state machine's own store. Entries up to it are "
+              + "never dropped.")
   long applied;
 
   @Option(
       names = "--give-up",
       paramLabel = "FIRST-LAST",
-      description = "Of a damaged directory: the range that the call without it has named.")
+      description =
+          "Index range to discard from a corrupt log, as reported by a run without this"
+              + " option.")
   @Nullable String givenUp;
 
   @Option(
       names = "--address",
       paramLabel = "HOST:PORT",
-      description = "Where the node will listen, if not where its membership says.")
+      description = "The node's new address. Default: its address in the membership.")
   @Nullable String address;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();

@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** The options of all commands that ask running nodes, and how they print. */
+/** Connection and output options shared by the commands that contact running nodes. */
 final class Remote {
   static final int DONE = 0;
   static final int REFUSED = 1;
@@ -25,7 +25,7 @@ final class Remote {
 
   private static final Duration STATUS_PATIENCE = Duration.ofSeconds(5);
 
-  /** The forms of output. */
+  /** Output formats. The names are the values of {@code --output}. */
   enum Format {
     table,
     json
@@ -38,7 +38,9 @@ final class Remote {
       scope = ScopeType.INHERIT,
       paramLabel = "HOST:PORT",
       defaultValue = "${env:BOWLINE_NODES}",
-      description = "Some of them; they name the others. Default: $$BOWLINE_NODES.")
+      description =
+          "Addresses of one or more nodes; the others are discovered. Default: "
+              + "$$BOWLINE_NODES.")
   @Nullable List<String> nodes;
 
   @Option(
@@ -46,28 +48,30 @@ final class Remote {
       scope = ScopeType.INHERIT,
       paramLabel = "DIR",
       defaultValue = "${env:BOWLINE_TLS}",
-      description = "Has tls.crt, tls.key and ca.crt. Default: $$BOWLINE_TLS.")
+      description = "Directory with tls.crt, tls.key and ca.crt. Default: $$BOWLINE_TLS.")
   @Nullable Path tls;
 
-  @Option(names = "--plaintext", scope = ScopeType.INHERIT, description = "For nodes without TLS.")
+  @Option(names = "--plaintext", scope = ScopeType.INHERIT, description = "Connect without TLS.")
   boolean plaintext;
 
   @Option(
       names = "--group",
       scope = ScopeType.INHERIT,
-      description = "Needed where they serve several.")
+      description = "Group ID. Required to act on a group if the nodes host several.")
   String group = "";
 
   @Option(
       names = "--only",
       scope = ScopeType.INHERIT,
-      description = "Asks those nodes and no others, and the first in place of the leader.")
+      description =
+          "Contact only the nodes in --nodes, and send requests to the first instead of"
+              + " the leader.")
   boolean only;
 
   @Option(
       names = "--output",
       scope = ScopeType.INHERIT,
-      description = "table, or json: an object on each line.")
+      description = "Output format: table, or json (one object per line).")
   Format output = Format.table;
 
   @Spec(Spec.Target.MIXEE)
@@ -79,7 +83,7 @@ final class Remote {
 
   List<String> nodes() {
     if (nodes == null || nodes.isEmpty()) {
-      throw misuse("no node is named: give --nodes HOST:PORT, or set BOWLINE_NODES");
+      throw misuse("no nodes specified: pass --nodes HOST:PORT or set BOWLINE_NODES");
     }
     return nodes;
   }
@@ -88,7 +92,7 @@ final class Remote {
     if (plaintext) {
       return GrpcAdmin.plaintext();
     } else if (tls == null) {
-      throw misuse("give --tls DIR with an operator's certificate, or --plaintext");
+      throw misuse("pass either --tls DIR with an admin certificate or --plaintext");
     }
     try {
       return GrpcAdmin.of(
@@ -108,12 +112,12 @@ final class Remote {
     return output == Format.json;
   }
 
-  /** Beside the results. */
+  /** Prints to standard error, so that standard output contains only results. */
   void progress(String line) {
     Terminal.printError(spec, line);
   }
 
-  /** Prints it; its exit code. */
+  /** Prints the outcome and returns its exit code. */
   int tell(AdminOutcome outcome) {
     String reason = outcome.getReason().isEmpty() ? "" : " " + outcome.getReason();
     Terminal.println(

@@ -18,16 +18,18 @@ import picocli.CommandLine.Spec;
     name = "renew",
     mixinStandardHelpOptions = true,
     description = {
-      "Gives a directory that was removed, is fenced, stays out or has lost its ballot a new",
-      "incarnation, and keeps its log. Stop the node first; start it afterwards, and add it at the",
-      "leader. Exit code: 0 it is renewed, 1 refused and unchanged, 2 it cannot be read or written."
+      "Gives a data directory a new incarnation and keeps its log.",
+      "Use it for a replica that was removed, fenced or excluded from its group, or"
+          + " that lost its term and vote. Stop the node, renew it, start it, then add it"
+          + " to the group.",
+      "Exit code: 0 renewed, 1 refused (nothing changed), 2 read or write error."
     })
 final class RenewCommand implements Callable<Integer> {
   private static final int RENEWED = 0;
   private static final int REFUSED = 1;
   private static final int FAILED = 2;
 
-  @Parameters(paramLabel = "DIR", description = "The directory that a node was given for a group.")
+  @Parameters(paramLabel = "DIR", description = "The node's data directory for the group.")
   Path directory = Path.of("");
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -42,7 +44,9 @@ final class RenewCommand implements Callable<Integer> {
           .add("founding", founding == null ? "none" : founding)
           .add("last", renewed.last())
           .add(
-              "next", "start the node; at the leader add it, or replace its id if that is a member")
+              "next",
+              "start the node, then run bowline admin add (or replace, if its ID is"
+                  + " still a member)")
           .print(false);
       return RENEWED;
     } catch (DirectoryRefusedException e) {

@@ -21,14 +21,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Makes the first directory of a new group of a backup. */
+/** The {@code restore} command, which creates a new group's first data directory from a backup. */
 @Command(
     name = "restore",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description = {
-      "Makes of a backup the directory of a new group with this one member; others join it.",
-      "Exit code: 0 it is restored, 1 refused and nothing is left, 2 wrong usage or no such file."
+      "Restores a backup as a new single-member group that other nodes can join.",
+      "Exit code: 0 restored, 1 refused (no data is left behind), 2 wrong usage or "
+          + "unreadable file."
     })
 final class RestoreCommand implements Callable<Integer> {
   private static final int RESTORED = 0;
@@ -38,31 +39,34 @@ final class RestoreCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "BACKUP",
-      description = "What RaftAdmin.backup has written.")
+      description = "A file written by bowline admin backup or RaftAdmin.backup.")
   Path backup = Path.of("");
 
-  @Parameters(index = "1", paramLabel = "DIR", description = "For the node; empty, or not there.")
+  @Parameters(
+      index = "1",
+      paramLabel = "DIR",
+      description = "The node's data directory, which must be empty or missing.")
   Path directory = Path.of("");
 
   @CommandLine.Mixin NewGroup made = new NewGroup();
 
-  @Option(names = "--group", required = true, description = "Its id.")
+  @Option(names = "--group", required = true, description = "ID of the new group.")
   String group = "";
 
-  @Option(names = "--node", required = true, description = "The id of this member.")
+  @Option(names = "--node", required = true, description = "ID of this node.")
   String node = "";
 
   @Option(
       names = "--address",
       required = true,
       paramLabel = "HOST:PORT",
-      description = "Where it will listen.")
+      description = "Address of this node.")
   String address = "";
 
-  @Option(names = "--json", description = "For programs.")
+  @Option(names = "--json", description = "Print the result as JSON.")
   boolean json;
 
-  @Option(names = "--output", description = "table, or json, which is --json.")
+  @Option(names = "--output", description = "Output format: table, or json (implies --json).")
   Remote.Format output = Remote.Format.table;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();

@@ -11,16 +11,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Looks at the snapshots in a node's directory. */
+/** The {@code snapshot} command, which inspects the snapshots in a node's data directory. */
 @Command(
     name = "snapshot",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
     description = {
-      "Reads the snapshots in a node's directory, and changes nothing; the node may run. Exit"
-          + " code:",
-      "0 there is one and all are whole, 1 one of them is damaged, 2 there is none or it cannot be",
-      "read."
+      "Inspects the snapshots in a data directory without changing them.",
+      "The node may be running.",
+      "Exit code: 0 all intact, 1 a snapshot is corrupt, 2 none found or unreadable."
     })
 final class SnapshotCommand {
   private static final int WHOLE = 0;
@@ -29,17 +28,15 @@ final class SnapshotCommand {
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
-  @Command(description = "Says what each stands for; reads their beginnings only.")
+  @Command(description = "Prints each snapshot's metadata, reading only its header.")
   int info(
-      @Parameters(paramLabel = "DIR", description = "The directory that a node was given.")
-          Path directory) {
+      @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
     return look(directory, false);
   }
 
-  @Command(description = "Reads all of each, and every checksum in it.")
+  @Command(description = "Reads each snapshot completely and verifies all checksums.")
   int verify(
-      @Parameters(paramLabel = "DIR", description = "The directory that a node was given.")
-          Path directory) {
+      @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
     return look(directory, true);
   }
 
@@ -71,7 +68,7 @@ final class SnapshotCommand {
     }
     String damage = found.damage();
     facts
-        .add("state", damage != null ? damage : verifies ? "whole" : "its beginning is whole")
+        .add("state", damage != null ? damage : verifies ? "whole" : "header is intact")
         .print(false);
   }
 }

@@ -13,11 +13,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** Prints what a survey has found. */
+/** Prints node status and group membership as tables or JSON. */
 final class StatusTables {
   private StatusTables() {}
 
-  /** Each node's own word; the exit code. */
+  /** Prints the status that each node reports, and returns the exit code. */
   static int status(Remote remote, Survey survey) {
     if (survey.hosts().isEmpty()) {
       return remote.tell(Errand.silence(survey));
@@ -54,9 +54,9 @@ final class StatusTables {
                       sum ->
                           notes.add(
                               who
-                                  + " has refused "
+                                  + " refused "
                                   + sum.getCount()
-                                  + " as "
+                                  + " times with reason "
                                   + sum.getReason()
                                   + ", last: "
                                   + sum.getLast()));
@@ -69,7 +69,10 @@ final class StatusTables {
     return Remote.DONE;
   }
 
-  /** Each group as its leader sees it, or else the node that is furthest; the exit code. */
+  /**
+   * Prints each group's members as seen by its leader, or else by its most up-to-date node. Returns
+   * the exit code.
+   */
   static int members(Remote remote, Survey survey) {
     if (survey.hosts().isEmpty()) {
       return remote.tell(Errand.silence(survey));
@@ -83,11 +86,11 @@ final class StatusTables {
       Terminal.println(
           "group "
               + view.getGroup()
-              + ", membership of index "
+              + ", membership at index "
               + view.getMembershipIndex()
               + (view.hasMayFail()
                   ? ", voters that may fail: " + view.getMayFail()
-                  : ", as " + all.get(0).host().getNode() + " knows it, which does not lead"));
+                  : ", reported by " + all.get(0).host().getNode() + " (not the leader)"));
       Table members = new Table("ID ROLE ADDRESS PRIORITY ATTRIBUTES STATE MATCH APPLIED LAG NOTE");
       view.getMembersList().forEach(member -> add(members, member));
       members.print();

@@ -7,16 +7,16 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Columns for people. */
+/** A text table with aligned columns. */
 final class Table {
   private final List<List<String>> rows = new ArrayList<>();
 
-  /** With those headings, between blanks. */
+  /** Creates a table from space-separated column headings. */
   Table(String headings) {
     rows.add(List.of(headings.split(" ", -1)));
   }
 
-  /** What is empty is shown as a dash. */
+  /** Adds a row. Empty cells are shown as a dash. */
   void add(Object... cells) {
     rows.add(
         Stream.of(cells)

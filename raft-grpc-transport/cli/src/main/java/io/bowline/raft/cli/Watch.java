@@ -8,7 +8,7 @@ import java.util.function.ToIntFunction;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** Repeats a command that only looks. */
+/** The {@code --watch} option, which repeats a read-only command every second. */
 final class Watch {
   private static final long FOR_EVER = TimeUnit.DAYS.toSeconds(3_650);
 
@@ -17,19 +17,20 @@ final class Watch {
       arity = "0..1",
       fallbackValue = "-1",
       paramLabel = "SECONDS",
-      description = "Again each second: for so long, or until Ctrl-C.")
+      description = "Refresh every second for SECONDS, or until Ctrl-C if no value is given.")
   long seconds;
 
-  /** Of a command that goes on in any case. */
+  /** Returns how long a continuous command runs; practically forever if no duration was given. */
   Duration span() {
     return Duration.ofSeconds(seconds > 0 ? seconds : FOR_EVER);
   }
 
-  /** The last exit code. */
+  /** Surveys the nodes and prints the result, once or repeatedly. Returns the last exit code. */
   int each(Remote remote, ToIntFunction<Survey> look) throws InterruptedException {
     long begin = System.nanoTime();
     try (GrpcAdmin admin = remote.connect()) {
-      Survey unused = remote.survey(admin); // so that no handshake blurs what the clocks say
+      // connect first: handshakes distort the clock skew estimate
+      Survey unused = remote.survey(admin);
       while (true) {
         Survey survey = remote.survey(admin);
         if (seconds != 0 && !remote.isJson() && CommandLine.Help.Ansi.AUTO.enabled()) {

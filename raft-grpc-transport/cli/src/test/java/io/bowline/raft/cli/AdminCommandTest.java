@@ -12,7 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.AutoComplete;
 
-/** The short form of {@link AdminTourTest}: two hosts in this process. */
+/**
+ * Tests the main admin commands on two in-process hosts. {@link AdminTourTest} covers all commands.
+ */
 class AdminCommandTest {
   @TempDir Path directory;
 
@@ -47,7 +49,7 @@ class AdminCommandTest {
       assertThat(run(0, "admin add n2 " + n2.host.address() + at)).contains("n2 VOTER");
       assertThat(run(0, "admin hand-over" + at)).contains("n2 leads in term", "n1 leads no group");
       assertThat(run(1, "admin remove n9 --output json" + at))
-          .as("by the leader, which it has found")
+          .as("the command finds the new leader, which refuses the change")
           .contains("\"reason\":\"UNKNOWN_MEMBER\"");
       assertThat(run(0, "admin status" + at)).containsPattern("g +n2 +leader");
       assertThat(run(1, "doctor" + at)).contains("one more of its 2 voters");
@@ -68,7 +70,7 @@ class AdminCommandTest {
 
   @Test
   void whatIsMissingIsSaidWithTheWayOut() {
-    assertThat(run(2, "admin status --plaintext")).contains("give --nodes");
+    assertThat(run(2, "admin status --plaintext")).contains("pass --nodes");
     assertThat(run(2, "admin status --nodes a:1")).contains("or --plaintext");
     assertThat(run(4, "admin --plaintext --nodes 127.0.0.1:1 snapshot"))
         .contains("connection refused", "check --nodes");

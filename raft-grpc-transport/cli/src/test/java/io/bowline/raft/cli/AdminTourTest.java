@@ -30,9 +30,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Each command and each refusal, against three processes with TLS under an open load of {@code
- * -Dtour.rate} writes a second. It writes what was printed to {@code target}, of which the pages
- * docs/operations/admin-tour*.md are copies.
+ * Runs every admin command and triggers every refusal against three processes with TLS, under an
+ * open-loop load of {@code -Dtour.rate} writes per second. Writes the transcripts to {@code
+ * target}. Run it with {@code -Plong -Dtest=AdminTourTest}.
  */
 @Tag("long")
 @Timeout(600)
@@ -41,7 +41,7 @@ class AdminTourTest {
 
   @TempDir Path directory;
 
-  @SuppressWarnings("NullAway.Init") // by the test, for its format
+  @SuppressWarnings("NullAway.Init") // set by the test for each output format
   private Tour tour;
 
   @ParameterizedTest
@@ -78,7 +78,7 @@ class AdminTourTest {
           .satisfies(
               admin ->
                   assertThat(admin.getSubcommands().keySet())
-                      .allMatch(name -> tour.page.indexOf("$ tools admin " + name) > 0));
+                      .allMatch(name -> tour.page.indexOf("$ bowline admin " + name) > 0));
     }
   }
 
@@ -88,14 +88,14 @@ class AdminTourTest {
 
   private void looksAndLeaders() {
     tour.section(
-        "To look, and to move the leader",
-        "The environment has `BOWLINE_NODES`, which names n1, and `BOWLINE_TLS`.");
+        "Status and leadership transfer",
+        "`BOWLINE_NODES` points to n1, and `BOWLINE_TLS` is set.");
     tour.done("status", "leader", "follower", "n3");
     tour.done("members --watch 2", "replicate", "n3");
     tour.run("doctor", 0, "findings");
     tour.done("view --port 0 --watch 1", "http://localhost:");
     CompletableFuture<Output> events = tour.beside("admin events --watch 6");
-    await().pollDelay(Duration.ofSeconds(2)).until(() -> true); // nothing tells that it listens
+    await().pollDelay(Duration.ofSeconds(2)).until(() -> true); // subscribing gives no signal
     tour.done("transfer n2", "n2 leads");
     tour.done("hand-over --nodes " + tour.address(2), "leads in term", "n2 leads no group");
     tour.done("snapshot", "a snapshot of");
@@ -124,7 +124,7 @@ class AdminTourTest {
     tour.run(
         "doctor --nodes " + tour.address(1) + "," + fourth,
         1,
-        "n4 of group orders runs, and nobody counts it");
+        "n4 of group orders is running but is not a member");
     tour.done("add-learner n4 " + fourth, "n4 LEARNER");
     tour.done("promote n4", "n4 VOTER");
     tour.done("demote n4", "n4 LEARNER");
@@ -175,7 +175,7 @@ class AdminTourTest {
     try (TourHost copy = new TourHost(directory, "copy", "n1", address)) {
       assertThat(copy.obey("resume orders")).isEqualTo("ok");
       requireHolds(copy.node("orders"), acknowledged);
-      tour.note("or the backup is sent to a node that runs");
+      tour.note("alternatively, send the backup to a running node");
       String to =
           ".backup --cluster copy --group sent --nodes "
               + address
@@ -207,8 +207,10 @@ class AdminTourTest {
     String head =
         String.format(
             Locale.ROOT,
-            "# Each command and each refusal%s%n%nWritten by `AdminTourTest`, with `--output %s`; [admin.md](admin.md) explains. Three processes with TLS serve the group `orders`, to which%n"
-                + "16 clients write %,d times a second all the while. None of the %,d writes failed, and each was applied once.%n",
+            "# Admin commands and refusals%s%n%nWritten by `AdminTourTest` with "
+                + "`--output %s`. Three processes with TLS host the group `orders`, and%n"
+                + "16 clients send %,d writes per second throughout. None of the %,d "
+                + "writes failed, and each was applied once.%n",
             format.equals("json") ? ", as JSON" : "",
             format,
             RATE,

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Each finding of the doctor, by one change to a cluster that is well. */
+/** Triggers each {@code doctor} finding by changing one value in a healthy cluster's status. */
 class DiagnosisTest {
   private static HostView.Builder host(String id) {
     GroupView.Builder group =
@@ -35,7 +35,7 @@ class DiagnosisTest {
         .addGroups(id.equals("n1") ? group.setMayFail(1) : group);
   }
 
-  /** Where the leader says otherwise. */
+  /** Returns the findings after applying {@code change} to the leader's status. */
   private static List<String> findings(long clockAheadMillis, Consumer<HostView.Builder> change) {
     HostView.Builder leader = host("n1");
     change.accept(leader);
@@ -81,19 +81,19 @@ class DiagnosisTest {
         "PT1S on n2 and n3, PT5S on n1", group -> group.putConfig("electionTimeout", "PT5S"));
     findsOfGroup("100.0 MiB free", group -> group.setUsableBytes(100 << 20));
     findsOfGroup("has not applied 200000", group -> group.setCommitIndex(200_000));
-    findsOfGroup("does not serve, it is stuck", group -> group.setTrouble("it is stuck"));
+    findsOfGroup("is not serving (it is stuck)", group -> group.setTrouble("it is stuck"));
   }
 
   @Test
   void ofMembers() {
     findsOfGroup(
-        "n2 of group g is not heard",
+        "n2 of group g is not responding",
         group -> group.getMembersBuilder(1).getReplicationBuilder().setAlive(false));
     findsOfGroup(
-        "n2 of group g lacks",
+        "n2 of group g lags by",
         group -> group.getMembersBuilder(1).getReplicationBuilder().setLagBytes(1 << 30));
     findsOfGroup(
-        "n3 of group g runs, and nobody counts it",
+        "n3 of group g is running but is not a member",
         group -> group.getMembersBuilder(2).setIncarnation("a lost one"));
   }
 }

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands renew and recover: what they print, and their exit codes. */
+/** Tests the output and exit codes of {@code renew}, {@code restore} and {@code recover}. */
 class DirectoryCommandsTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
@@ -37,7 +37,7 @@ class DirectoryCommandsTest {
 
   @TempDir Path temp;
 
-  /** Entries 1 to 4 in a block each, committed up to 2. */
+  /** Opens a storage with entries 1 to 4, one per block, and commit index 2. */
   private RaftStorage member() throws IOException {
     RaftStorage storage =
         new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)

@@ -35,7 +35,7 @@ class LogCommandTest {
   private static final Membership LIST = Membership.of(Member.voter(N1, "host1:1"));
   private static final Completion DURABLE = failure -> assertThat(failure).isNull();
 
-  /** The frames of the entries 4 to 6, with checksums that agree. */
+  /** Frames of entries 4 to 6 with valid checksums. Entry 5 has the unknown type 99. */
   private static final String TYPE_99_IN_THE_MIDDLE =
       "0400000001000000030000000000000004000000000000000700000000000000310ac892431153de61626364"
           + "0400000063000000030000000000000005000000000000000700000000000000310ac89240db506061626364"
@@ -113,7 +113,7 @@ class LogCommandTest {
         .startsWith("{\"node\":\"n1\"");
   }
 
-  /** The last write of a process that died has nothing behind it that proves it. */
+  /** After a crash, no later block confirms that the last write was fsynced. */
   @Test
   void whatTheNextStartWillBelieveIsShownAfterACrash() throws IOException {
     Path copy = temp.resolveSibling(temp.getFileName() + "-copy");
@@ -167,10 +167,10 @@ class LogCommandTest {
                 new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
                     .resume(
                         ClusterId.of("shop"), GroupId.of("orders"), N1, new SplittableRandom(2)))
-        .as("a start")
+        .as("node startup")
         .hasMessageContainingAll(words);
     assertThatThrownBy(() -> EntryBatch.decode(frames, 0, frames.length))
-        .as("a peer that is sent them")
+        .as("a peer that receives the entries")
         .hasMessageContainingAll(words);
     assertThat(segment).hasBinaryContent(before);
   }

@@ -31,7 +31,7 @@ class LogGroupsCommandTest {
 
   @TempDir Path temp;
 
-  /** Two groups of one member; the first has taken a command. */
+  /** Opens a host with two single-member groups, and commits one command in the first. */
   private RaftHost opened() throws RaftException {
     RaftHost host =
         RaftHost.builder()
@@ -128,7 +128,7 @@ class LogGroupsCommandTest {
     Output ofAGroup = Output.of("log", "groups", own.toString());
 
     assertThat(List.of(ofAHost.exit(), ofAGroup.exit())).containsOnly(2);
-    assertThat(ofAHost.err()).contains("tools log groups");
+    assertThat(ofAHost.err()).contains("bowline log groups");
     assertThat(ofAGroup.err()).contains("bowline log verify");
   }
 }

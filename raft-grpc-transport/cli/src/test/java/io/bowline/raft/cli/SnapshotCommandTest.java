@@ -62,7 +62,7 @@ class SnapshotCommandTest {
 
     assertThat(info.exit()).as(info.err()).isZero();
     assertThat(info.out().lines())
-        .contains("snapshot     70@3", "bytes        20480", "state        its beginning is whole");
+        .contains("snapshot     70@3", "bytes        20480", "state        header is intact");
     assertThat(verified.out().lines()).contains("state        whole");
   }
 

@@ -36,8 +36,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three processes and an operator's terminal: it runs commands, holds their exit codes and output
- * to what is expected, and writes both down.
+ * Runs CLI commands against a three-process cluster, asserts their exit codes and output, and
+ * records a transcript.
  */
 final class Tour implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -47,7 +47,7 @@ final class Tour implements AutoCloseable {
   final LocalCluster nodes;
   final StringBuilder page = new StringBuilder();
 
-  /** Each is a command and the reason that it was refused for. */
+  /** The refusals seen so far, each as "command REASON". */
   final Set<String> refusals = ConcurrentHashMap.newKeySet();
 
   private final String format;
@@ -56,7 +56,7 @@ final class Tour implements AutoCloseable {
   private final GrpcAdmin admin;
   private final PrintStream console = System.out;
 
-  /** Commands print to System.out, and some run side by side. */
+  /** Captures {@code System.out} per thread, because some commands run concurrently. */
   private static final InheritableThreadLocal<@Nullable OutputStream> TERMINAL =
       new InheritableThreadLocal<>();
 
@@ -106,7 +106,7 @@ final class Tour implements AutoCloseable {
     IntStream.rangeClosed(1, 3).forEach(node -> tell(node, line));
   }
 
-  /** On the first so many nodes; n1 leads it then. */
+  /** Bootstraps a group on the first {@code size} nodes and makes n1 its leader. */
   void found(String group, int size) {
     String members =
         IntStream.rangeClosed(1, size)
@@ -116,7 +116,7 @@ final class Tour implements AutoCloseable {
     settle(group);
   }
 
-  /** Until n1 leads it, and all voters are well. */
+  /** Transfers leadership to n1 and waits until all members are healthy. */
   void settle(String group) {
     await()
         .atMost(PATIENCE)
@@ -145,7 +145,7 @@ final class Tour implements AutoCloseable {
             });
   }
 
-  /** As n1 sees it. */
+  /** Returns the group's status on n1. */
   GroupView view(String group) throws IOException {
     return admin.status(address(1), group, PATIENCE).getGroups(0);
   }
@@ -154,7 +154,7 @@ final class Tour implements AutoCloseable {
     await().atMost(PATIENCE).until(() -> holds.test(view(group)));
   }
 
-  /** A further host, in this process, that joins that group. */
+  /** Starts an extra in-process host that waits to join the group. */
   TourHost guest(String id, String group) throws IOException, RaftException {
     authority.issue("node/" + id);
     TourHost guest = new TourHost(directory, "shop", id, "127.0.0.1:" + unusedPort());
@@ -163,7 +163,7 @@ final class Tour implements AutoCloseable {
     return guest;
   }
 
-  /** The address of a guest that has left is still a member's: the system would give it anew. */
+  /** Never reuses a port, because the address of a closed host may still be in the membership. */
   private int unusedPort() {
     int port;
     do {
@@ -181,12 +181,12 @@ final class Tour implements AutoCloseable {
         .append("\n\n```\n");
   }
 
-  /** What is done to the nodes between two commands. */
+  /** Adds a comment to the transcript. */
   void note(String text) {
     page.append("# ").append(text).append('\n');
   }
 
-  /** Not written down. */
+  /** Runs a command without adding it to the transcript. */
   Output quietly(String command) {
     List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
     words.addAll(List.of("--output", format));
@@ -211,7 +211,7 @@ final class Tour implements AutoCloseable {
     }
   }
 
-  /** Begins it beside the next ones; {@link #shows} writes it down. */
+  /** Runs a command on a new thread. Pass the result to {@link #shows} to record it. */
   CompletableFuture<Output> beside(String command) {
     return CompletableFuture.supplyAsync(() -> quietly(command), task -> new Thread(task).start());
   }
@@ -220,7 +220,7 @@ final class Tour implements AutoCloseable {
     String all =
         output.err().lines().limit(3).map(line -> line + "\n").collect(Collectors.joining())
             + output.out();
-    page.append(("$ tools " + command + "\n" + all).replace(directory + "/", ""))
+    page.append(("$ bowline " + command + "\n" + all).replace(directory + "/", ""))
         .append(exit == 0 ? "" : "[exit code " + exit + "]\n");
     console.println(command + ": " + output.exit());
     assertThat(output.exit()).as("%s: %s", command, all).isEqualTo(exit);

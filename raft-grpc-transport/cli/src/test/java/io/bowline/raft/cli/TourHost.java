@@ -33,14 +33,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * A host with TLS that serves operators: {@code DIRECTORY CLUSTER ID ADDRESS}. It is told which
- * groups to open, and which faults these have.
+ * A test host with TLS and the admin service. Control commands open its groups and inject faults.
+ * Process arguments: {@code DIRECTORY CLUSTER ID ADDRESS}.
  */
 final class TourHost implements AutoCloseable {
   final RaftHost host;
   private final Path data;
 
-  /** Each is a group and the name of a fault. */
+  /** The active faults, each as "GROUP FAULT". */
   private final Set<String> faults = ConcurrentHashMap.newKeySet();
 
   private final Map<GroupId, Set<Peer>> peers = new ConcurrentHashMap<>();
@@ -89,7 +89,8 @@ final class TourHost implements AutoCloseable {
   }
 
   /**
-   * {@code found GROUP ID=ADDRESS...}, {@code join|resume|close GROUP}, {@code on|off GROUP FAULT},
+   * Executes a control command and returns "ok" or the error. The commands are {@code found GROUP
+   * ID=ADDRESS...} (bootstrap), {@code join|resume|close GROUP}, {@code on|off GROUP FAULT} and
    * {@code write GROUP WORD COUNT}.
    */
   String obey(String line) {
@@ -122,7 +123,7 @@ final class TourHost implements AutoCloseable {
     }
   }
 
-  @SuppressWarnings("unchecked") // all are opened here
+  @SuppressWarnings("unchecked") // this class opens every group with these types
   RaftNode<String, Long> node(String group) {
     return (RaftNode<String, Long>) Objects.requireNonNull(host.groups().get(GroupId.of(group)));
   }

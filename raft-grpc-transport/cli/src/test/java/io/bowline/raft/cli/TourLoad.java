@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** An open load of sixteen clients, each of which counts a word of its own. */
+/** Generates open-loop write load from 16 clients. Each client increments its own counter. */
 final class TourLoad implements AutoCloseable {
   private static final long SLOW_NANOS = 500_000_000L;
 
@@ -30,7 +30,7 @@ final class TourLoad implements AutoCloseable {
   private final Pace pace;
   private final Map<String, RaftClient<String, Long>> clients = new TreeMap<>();
 
-  /** Of each word, the index of each count that was acknowledged. */
+  /** Log indexes of the acknowledged increments, by counter. */
   private final Map<String, List<Long>> indexes = new TreeMap<>();
 
   private final Queue<Object> failures = new ConcurrentLinkedQueue<>();
@@ -57,7 +57,7 @@ final class TourLoad implements AutoCloseable {
       client.queryAndWait("");
     }
     pace.start(clients.keySet().stream().<Runnable>map(word -> () -> write(word)).toList());
-    for (int step = 1; step <= 10; step++) { // while code is compiled
+    for (int step = 1; step <= 10; step++) { // ramp up during JIT warm-up
       pace.rate(perSecond * step / 10);
       await().pollDelay(Duration.ofMillis(perSecond / 5)).until(() -> open.get() < 1_000);
     }
@@ -81,17 +81,26 @@ final class TourLoad implements AutoCloseable {
                 });
   }
 
-  /** Between the lines of the commands, so that one sees which of them has held it up. */
+  /** Prints slow writes as they complete, so the console shows which admin command delayed them. */
   private void tellIfSlow(String word, long began) {
     long now = System.nanoTime();
     if (now - began > SLOW_NANOS && now - toldNanos > SLOW_NANOS / 2) {
       toldNanos = now;
       System.out.println(
-          "a write of " + word + " took " + (now - began) / 1_000_000 + " ms; " + open + " wait");
+          "a write of "
+              + word
+              + " took "
+              + (now - began) / 1_000_000
+              + " ms; "
+              + open
+              + " in flight");
     }
   }
 
-  /** Ends it: no call has failed, and the group has each once. How many there were. */
+  /**
+   * Stops the load, asserts that every write was applied exactly once, and returns the number of
+   * writes.
+   */
   long end() throws InterruptedException {
     pace.close();
     await().atMost(Duration.ofSeconds(40)).until(() -> open.get() == 0);
@@ -105,7 +114,10 @@ final class TourLoad implements AutoCloseable {
     return all.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** By what was acknowledged; behind {@link #end}. */
+  /**
+   * Returns the counter values at a log index according to the acknowledgements. Call it after
+   * {@link #end}.
+   */
   Map<String, Long> countsAt(long index) {
     Map<String, Long> counts = new TreeMap<>();
     indexes.forEach(

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Counts words, and has the faults that its host is told. */
+/** A state machine that counts words and supports injected faults. */
 final class TourMachine implements StateMachine<String, Long>, Snapshottable {
   private final Predicate<String> has;
   private Map<String, Long> counts = new TreeMap<>();
@@ -27,7 +27,7 @@ final class TourMachine implements StateMachine<String, Long>, Snapshottable {
   public void apply(CommittedBatch<String, Long> batch) {
     while (batch.next()) {
       if (batch.command().equals("halt")) {
-        throw new IllegalStateException("told to");
+        throw new IllegalStateException("injected failure");
       }
       batch.reply(counts.merge(batch.command(), 1L, Long::sum));
     }
@@ -61,7 +61,7 @@ final class TourMachine implements StateMachine<String, Long>, Snapshottable {
             .collect(Collectors.toMap(pair -> pair[0], pair -> Long.valueOf(pair[1])));
   }
 
-  /** The same without snapshots. */
+  /** Returns a view of this state machine without snapshot support. */
   StateMachine<String, Long> plain() {
     return new StateMachine<>() {
       @Override

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Provokes each refusal. Those that need a fault are of other groups on the same hosts, so that the
- * load goes on.
+ * Triggers every admin refusal. Scenarios that inject faults use separate groups on the same hosts,
+ * so the write load is not interrupted.
  */
 final class TourRefusals {
   private final Tour tour;
@@ -22,7 +22,7 @@ final class TourRefusals {
   }
 
   void mistakes() {
-    tour.section("Mistakes", "Nothing is changed by any of these.");
+    tour.section("Mistakes", "None of these commands changes the group.");
     tour.refused("remove n3 --only --nodes " + tour.address(2), "NOT_LEADER");
     tour.refused("remove n9", "UNKNOWN_MEMBER");
     tour.refused("remove-learner n2", "WRONG_ROLE");
@@ -50,7 +50,7 @@ final class TourRefusals {
   }
 
   void strangers() throws IOException {
-    tour.section("Who may not", "Each needs the certificate of an operator.");
+    tour.section("Unauthorized callers", "Every command needs an admin certificate.");
     Path certificates = tour.authority.directory();
     tour.run("admin status --tls " + certificates + "/client/shop", 4, "/admin/NAME");
     tour.authority.issue("expired", "shop/admin/ann", -1);
@@ -63,17 +63,18 @@ final class TourRefusals {
   void silentMembers() {
     tour.section(
         "Members that do not answer",
-        "Group `side` has three voters, and messages of it are lost.");
+        "Group `side` has three voters, and some of its messages are dropped.");
     tour.found("side", 3);
-    tour.note("n3 is mute");
+    tour.note("all messages from n3 are dropped");
     tour.tell(3, "on side mute");
     tour.until("side", view -> view.getMayFail() == 0);
     tour.refused("remove n2 --group side", "NO_QUORUM");
     tour.refused("transfer n3 --group side", "NOT_REACHED");
-    tour.run("doctor --group side", 1, "n3 of group side is not heard", "one more of its 3 voters");
+    tour.run(
+        "doctor --group side", 1, "n3 of group side is not responding", "one more of its 3 voters");
     tour.tell(3, "off side mute");
     tour.settle("side");
-    tour.note("the word to campaign goes to the wrong member");
+    tour.note("TimeoutNow is delivered to the wrong member");
     tour.tell(1, "on side wrong-successor");
     tour.quietly("admin describe n3 0 a --group side");
     tour.refused("transfer n2 --group side", "OVERTAKEN");
@@ -112,7 +113,8 @@ final class TourRefusals {
   void snapshots() {
     tour.section(
         "Snapshots that fail",
-        "Group `solo` has one voter; the machine of `plain` has no snapshots; `new` waits for a founder.");
+        "Group `solo` has one voter, `plain` does not support snapshots, and `new` "
+            + "is still bootstrapping.");
     String backup = "backup " + tour.directory + "/other.backup --group ";
     tour.found("solo", 1);
     tour.found("plain", 1);
@@ -123,14 +125,13 @@ final class TourRefusals {
     tour.refused("transfer --group new", "NOT_SERVED");
     fault(
         "snapshot-throws",
-        "its snapshot throws",
+        "writing the snapshot throws an exception",
         () -> tour.refused("snapshot --group solo", "FAILED"));
-    fault(
-        "unreadable", "its disk does not read", () -> tour.refused(backup + "solo", "UNREADABLE"));
+    fault("unreadable", "disk reads fail", () -> tour.refused(backup + "solo", "UNREADABLE"));
     tour.tell(1, "write solo word 1");
     fault(
         "snapshot-stalls",
-        "its snapshot stalls",
+        "writing the snapshot stalls",
         () -> {
           tour.refused(backup + "solo --within 2", "TIMED_OUT");
           tour.refused("snapshot --group solo", "IN_PROGRESS");
@@ -149,7 +150,7 @@ final class TourRefusals {
   }
 
   void limits() throws Exception {
-    tour.section("Limits", "Of group `solo` again.");
+    tour.section("Limits", "These commands also use group `solo`.");
     tour.refused("remove n1 --group solo", "LAST_VOTER");
     tour.refused("transfer --group solo", "NOT_A_VOTER");
     tour.tell(2, "join solo");
@@ -185,10 +186,10 @@ final class TourRefusals {
         });
     tour.refused("set --sessions 5 --group full", "DISK_FULL");
     tour.refused("snapshot --group full", "DISK_FULL");
-    tour.run("doctor --group full", 1, "0 B free", "does not serve");
+    tour.run("doctor --group full", 1, "0 B free", "is not serving");
     tour.tell(1, "close full");
     tour.found("broken", 1);
-    tour.note("the machine of group broken throws");
+    tour.note("the state machine of group broken throws an exception");
     tour.tell(1, "write broken halt 1");
     tour.until("broken", view -> view.getTrouble().contains("halted"));
     tour.refused("snapshot --group broken", "CLOSED");

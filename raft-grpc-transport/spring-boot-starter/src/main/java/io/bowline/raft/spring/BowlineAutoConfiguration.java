@@ -24,9 +24,11 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 
 /**
- * Opens a host, a node and a client for the service's {@link Replicated}; a host or a client of its
- * own takes the place of ours. Spring closes them behind the web server's graceful shutdown, the
- * client first: requests under way are answered, and then a leader hands over.
+ * Opens a host, a node and a client for the application's {@link Replicated} bean. A host or client
+ * bean that the application declares replaces the default.
+ *
+ * <p>Spring closes these beans after the web server's graceful shutdown, starting with the client.
+ * In-flight requests therefore complete before a leader transfers its leadership.
  */
 @AutoConfiguration
 @ConditionalOnBean(Replicated.class)
@@ -113,7 +115,10 @@ public final class BowlineAutoConfiguration {
     return transport.build();
   }
 
-  /** One for the process: it finds the leader, and reads from this node what any member serves. */
+  /**
+   * Creates the shared client. It finds the leader, and uses the local node for reads that any
+   * member can serve.
+   */
   @Bean
   @ConditionalOnMissingBean
   <C, R> RaftClient<C, R> raftClient(

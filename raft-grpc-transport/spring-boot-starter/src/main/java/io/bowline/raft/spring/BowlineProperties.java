@@ -17,26 +17,27 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The properties under {@code bowline}.
+ * The configuration properties with the prefix {@code bowline}.
  *
- * @param cluster Name of this installation, the same on all of its nodes. Required.
- * @param group Name of the group.
- * @param node Id of this node, a key of bowline.members. Required.
- * @param members Address (host:port) of each member by its id, the same on all nodes. It founds the
- *     group; afterwards it only says where to dial. Required.
- * @param listen Address (host:port) to listen at, if it is not this node's in bowline.members.
- * @param directory Directory of this node's log and snapshots, on a disk that outlives the process.
+ * @param cluster Cluster ID, the same on all nodes. Required.
+ * @param group Group ID.
+ * @param node ID of this node, which must be a key of bowline.members. Required.
+ * @param members Address (host:port) of each member by ID, the same on all nodes. Defines the
+ *     initial membership at bootstrap; afterwards it only supplies addresses to connect to.
  *     Required.
- * @param start What the directory is expected to hold. Set bootstrap for the first start only: a
- *     node that has lost its directory must not begin anew.
- * @param heartbeatInterval Time between two heartbeats of a leader.
- * @param electionTimeout Time without a leader after which a node begins an election.
- * @param timeout Deadline of each call of the node and of the client.
- * @param tls Files of mutual TLS. They or bowline.plaintext are required.
- * @param plaintext No TLS: whoever reaches the node may read and write all, and speak as any
- *     member.
- * @param admin Whether operators are served, as by tools admin. With TLS they need a certificate of
- *     that role; without it anybody may.
+ * @param listen Address (host:port) to listen on. Defaults to this node's address in
+ *     bowline.members.
+ * @param directory Directory for this node's log and snapshots, on persistent storage. Required.
+ * @param start How to open the group. Use bootstrap only for the first start, because a node that
+ *     has lost its directory must not bootstrap again.
+ * @param heartbeatInterval Interval between the leader's heartbeats.
+ * @param electionTimeout Time without contact from a leader after which a node starts an election.
+ * @param timeout Deadline of each call to the node or the client.
+ * @param tls Files for mutual TLS. Required unless bowline.plaintext is true.
+ * @param plaintext Whether to disable TLS. Anyone who can reach the node can then read and write
+ *     all data and impersonate any member.
+ * @param admin Whether to enable the admin service that bowline admin uses. With TLS, callers need
+ *     an admin certificate; without TLS, anyone can use it.
  */
 @ConfigurationProperties("bowline")
 public record BowlineProperties(
@@ -54,11 +55,11 @@ public record BowlineProperties(
     @DefaultValue("false") boolean plaintext,
     @DefaultValue("false") boolean admin) {
   /**
-   * The files of mutual TLS, all three or none.
+   * The files for mutual TLS. Set all three or none.
    *
-   * @param certificate PEM file of this node's certificate, for bowline://CLUSTER/node/ID.
-   * @param key PEM file of its key, PKCS #8.
-   * @param authorities PEM file of the authorities whose certificates are believed.
+   * @param certificate PEM file with this node's certificate, issued for bowline://CLUSTER/node/ID.
+   * @param key PEM file with the private key in PKCS #8 format.
+   * @param authorities PEM file with the trusted CA certificates.
    */
   public record TlsFiles(
       @DefaultValue("") String certificate,
@@ -68,7 +69,7 @@ public record BowlineProperties(
       return Stream.of(certificate, key, authorities).filter(file -> !file.isEmpty()).count();
     }
 
-    /** Empty for plaintext. */
+    /** Loads the TLS files, or returns empty if none are configured. */
     Optional<Tls> read() {
       return given() == 0
           ? Optional.empty()
@@ -78,29 +79,34 @@ public record BowlineProperties(
 
   /** The ways to open a group; see {@link io.bowline.raft.GroupBuilder}. */
   public enum Start {
-    /** The directory is empty, and the members found a new group. */
+    /** Bootstraps a new group. The directory must be empty. */
     BOOTSTRAP,
-    /** The directory is that of an earlier start. */
+    /** Resumes from an existing data directory. */
     RESUME,
-    /** Whichever fits the directory. */
+    /** Bootstraps if the directory is empty, and resumes otherwise. */
     BOOTSTRAP_OR_RESUME,
     /**
-     * Resumes what is there; a node that has lost its directory joins, and waits to replace its id.
+     * Resumes if the data directory exists. Otherwise the node joins, and waits for an operator to
+     * replace the member that has its ID.
      */
     RESUME_OR_JOIN,
-    /** The node waits to be added to a group that runs. */
+    /** Waits to be added to a running group. */
     JOIN
   }
 
-  /** Says all that is missing at once. */
+  /** Validates the properties and reports all problems in one exception. */
   public BowlineProperties {
     members = Map.copyOf(members);
-    Problems problems = new Problems("the properties of Bowline");
-    problems.unless(!cluster.isEmpty(), "bowline.cluster is not set: name this installation");
-    problems.unless(!directory.isEmpty(), "bowline.directory is not set: name one for the log");
+    Problems problems = new Problems("Bowline properties");
+    problems.unless(
+        !cluster.isEmpty(), "bowline.cluster is not set: use the same cluster ID on all nodes");
+    problems.unless(
+        !directory.isEmpty(),
+        "bowline.directory is not set: specify a directory for the log and snapshots");
     problems.unless(
         members.containsKey(node),
-        "bowline.node='%s' is none of bowline.members=%s: set bowline.members.ID=host:port for each node, this one too",
+        "bowline.node='%s' is not in bowline.members=%s: set "
+            + "bowline.members.ID=host:port for every node, including this one",
         node,
         new TreeMap<>(members));
     problems.unless(
@@ -114,7 +120,10 @@ public record BowlineProperties(
     problems.throwIfAny();
   }
 
-  /** In the order of the ids: all founders must have the same list, however they were told it. */
+  /**
+   * Returns the initial membership sorted by ID, because all nodes must bootstrap with the same
+   * list regardless of property order.
+   */
   Membership membership() {
     return Membership.of(
         new TreeMap<>(members)

@@ -3,15 +3,16 @@ package io.bowline.raft.spring;
 import io.bowline.raft.GroupBuilder;
 
 /**
- * A bean that sets what no property does, before the group is opened; the properties come first.
+ * A bean that sets group options for which there is no property. It runs after the properties are
+ * applied and before the group is opened.
  */
 @FunctionalInterface
 public interface GroupCustomizer {
   /**
-   * Changes the builder. Its listener is taken, for health: declare a {@link
-   * io.bowline.raft.RaftListener} as a bean instead.
+   * Customizes the builder. A listener set here is overwritten by the health listener; declare a
+   * {@link io.bowline.raft.RaftListener} bean instead.
    *
-   * @param group not opened yet
+   * @param group the builder of the group that is about to be opened
    */
   void customize(GroupBuilder<?, ?> group);
 }

@@ -10,8 +10,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers what the node has said of itself, so that a probe waits for nothing, and passes each
- * event on to the service's own listeners.
+ * Caches the node's health from listener events, so that health probes never block. Thread-safe.
  */
 final class GroupHealth {
   private record Leader(String id, long term) {}
@@ -36,7 +35,7 @@ final class GroupHealth {
     return details;
   }
 
-  /** For the node. */
+  /** Returns a listener that updates this cache and then forwards each event to {@code others}. */
   RaftListener before(List<RaftListener> others) {
     return new Relay(others);
   }

@@ -13,7 +13,10 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** The node's figures go to the service's registry, or else to Micrometer's global one. */
+/**
+ * Publishes the node's metrics to the application's registry, or to Micrometer's global registry if
+ * there is none.
+ */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(MeterRegistry.class)
 class Meters {
@@ -31,7 +34,7 @@ class Meters {
             .ifPresent(
                 tls ->
                     Gauge.builder("bowline.certificate.left.days", tls, Tls::daysLeft)
-                        .description("Until the node's certificate expires")
+                        .description("Days until the node's certificate expires")
                         .register(registry));
   }
 }

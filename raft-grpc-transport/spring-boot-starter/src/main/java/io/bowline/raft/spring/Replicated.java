@@ -5,17 +5,17 @@ import io.bowline.raft.model.Codec;
 import java.util.Objects;
 
 /**
- * The one bean that a service declares: its state machine, and how commands and replies become
- * bytes. The machine belongs to the node from then on; ask it through the node or the client.
+ * The state machine and its codecs, which an application declares as a bean to enable the starter.
+ * The node then owns the state machine; access it only through the node or the client.
  *
- * @param machine empty, unless it is durable by itself
- * @param commands the codec of commands and queries
- * @param replies the codec of replies
- * @param <C> a command or query
- * @param <R> a reply
+ * @param machine the state machine, which must be empty unless it persists its own state
+ * @param commands the codec for commands and queries
+ * @param replies the codec for replies
+ * @param <C> the command and query type
+ * @param <R> the reply type
  */
 public record Replicated<C, R>(StateMachine<C, R> machine, Codec<C> commands, Codec<R> replies) {
-  /** None may be null. */
+  /** Throws {@link NullPointerException} if a component is null. */
   public Replicated {
     Objects.requireNonNull(machine, "machine");
     Objects.requireNonNull(commands, "commands");

@@ -29,7 +29,10 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 
-/** One node in a context of the oldest Boot; the example service has three, and the newest. */
+/**
+ * Tests one node on the oldest supported Spring Boot. The example service tests three nodes on the
+ * newest.
+ */
 class BowlineAutoConfigurationTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -38,7 +41,7 @@ class BowlineAutoConfigurationTest {
   @EnableAutoConfiguration
   static class Bare {}
 
-  /** Divides by what it is told. */
+  /** Divides 60 by each command, so a zero halts the node. */
   static final class Divider implements StateMachine<Long, Long>, RaftListener {
     final AtomicLong ledIn = new AtomicLong();
 
@@ -131,7 +134,7 @@ class BowlineAutoConfigurationTest {
             "bowline.cluster is not set",
             "bowline.directory is not set",
             "set certificate, key and authorities",
-            "bowline.node='n4' is none of bowline.members={n1=a:1}");
+            "bowline.node='n4' is not in bowline.members={n1=a:1}");
   }
 
   @Test

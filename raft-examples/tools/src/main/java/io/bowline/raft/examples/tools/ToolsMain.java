@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = AutoComplete.GenerateCompletion.class,
-    description = "An operator's work on running nodes and stopped directories, and the simulator.")
+    description = "Administers nodes and data directories, and runs the simulator.")
 final class ToolsMain {
   private static final Pattern QUOTED = Pattern.compile("\"([^\"]*)\"|'([^']*)'");
   private static final Pattern WORD = Pattern.compile("(?:" + QUOTED.pattern() + "|\\S)++");

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Somebody else's Maven project converges, compiles and passes its tests against the artifacts as
- * they are installed.
+ * Checks that an independent Maven project passes dependency convergence, compiles and passes its
+ * tests against the installed artifacts.
  */
 @Tag("long")
 class ConsumerProjectTest {
@@ -32,7 +32,7 @@ class ConsumerProjectTest {
     return text;
   }
 
-  /** Of a clone, for the build that runs this test has the checkout's files in use. */
+  /** Runs in a clone, because the current build is using the checkout's files. */
   @Test
   void withTheVersionsThatBowlineBringsTheOldestAndTheNewest() throws Exception {
     Path clone = work.resolve("clone");

@@ -23,9 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 import picocli.CommandLine;
 
-/** The manifests are what Kubernetes' model knows, field by field, and their commands are ours. */
+/** Validates the manifests against the Kubernetes model, and their commands against the CLI. */
 class ManifestsTest {
-  /** The model would keep what it does not know among its additional properties. */
+  /** Rejects unknown fields, which the model would otherwise accept as additional properties. */
   private static final ObjectMapper STRICT =
       new ObjectMapper()
           .setAnnotationIntrospector(

@@ -21,11 +21,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Surveys a cluster each second, and follows the events of each node that answers. Safe from any
- * thread.
+ * A cluster monitor that polls node status every second and subscribes to the events of each
+ * reachable node. It is unrelated to the Raft follower role. Thread-safe.
  */
 public final class Follower implements AutoCloseable {
-  /** A stream has the events of the groups that were open when it began. */
+  /**
+   * Identifies an event stream. A stream covers only the groups that were open when it started, so
+   * it is reopened when they change.
+   */
   private record Subject(String address, List<String> groups) {}
 
   private final GrpcAdmin admin;
@@ -35,16 +38,16 @@ public final class Follower implements AutoCloseable {
   private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
   private final ExecutorService readers = Executors.newCachedThreadPool();
 
-  /** Of the clock's thread. */
+  /** Open event streams. Accessed only by the polling thread. */
   private final Map<Subject, Future<?>> streams = new HashMap<>();
 
   private volatile Survey newest = new Survey(List.of());
 
   /**
-   * Begins.
+   * Starts monitoring in the background.
    *
-   * @param group empty for all
-   * @param events on a thread for each node
+   * @param group the group ID, or empty for all groups
+   * @param events receives the events, concurrently on one thread per node
    */
   public Follower(
       GrpcAdmin admin, String group, Supplier<Survey> surveys, Consumer<AdminEvent> events) {

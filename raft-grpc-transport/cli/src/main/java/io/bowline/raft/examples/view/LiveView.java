@@ -27,7 +27,10 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/** Serves the page and its JSON on loopback. It answers GET alone, and changes nothing. */
+/**
+ * A read-only HTTP server for the live cluster view and its JSON data. It listens on loopback and
+ * accepts only GET.
+ */
 public final class LiveView implements AutoCloseable {
   private static final int MOST_EVENTS = 500;
   private static final JsonFormat.Printer JSON =
@@ -44,8 +47,8 @@ public final class LiveView implements AutoCloseable {
           "application/json");
 
   /**
-   * A page of another site may have its name resolved to this machine; its requests then name that
-   * site.
+   * Accepted Host headers. This blocks DNS rebinding, where another site resolves its name to this
+   * machine.
    */
   private static final Pattern OWN_HOST =
       Pattern.compile("(localhost|127\\.0\\.0\\.1|\\[::1])(:\\d+)?");
@@ -55,11 +58,11 @@ public final class LiveView implements AutoCloseable {
   private final Follower follower;
 
   /**
-   * Begins to serve.
+   * Starts the server.
    *
-   * @param group empty for all
-   * @param surveys asked each second
-   * @param port 0 for any
+   * @param group the group ID, or empty for all groups
+   * @param surveys called every second to fetch the nodes' status
+   * @param port the HTTP port, or 0 to pick a free one
    */
   public LiveView(GrpcAdmin admin, String group, Supplier<Survey> surveys, int port)
       throws IOException {
@@ -70,14 +73,14 @@ public final class LiveView implements AutoCloseable {
     server.start();
   }
 
-  /** Of the page. */
+  /** Returns the URL of the page. */
   public URI uri() {
     return URI.create("http://localhost:" + server.getAddress().getPort() + "/");
   }
 
   /**
-   * An object whose {@code nodes} each have an {@code address}, and a {@code host} or a {@code
-   * failure}.
+   * Converts a survey to JSON. Each element of {@code nodes} has an {@code address}, and either a
+   * {@code host} or a {@code failure}.
    */
   public static JsonObject json(Survey survey) {
     JsonArray nodes = new JsonArray();
@@ -97,12 +100,15 @@ public final class LiveView implements AutoCloseable {
     return all;
   }
 
-  /** By the mapping of proto3, with all fields: numbers of 64 bits are strings. */
+  /**
+   * Converts a message with the proto3 JSON mapping, including default values. 64-bit integers
+   * become strings.
+   */
   public static JsonElement json(MessageOrBuilder message) {
     try {
       return JsonParser.parseString(JSON.print(message));
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("admin.proto has no type that is unknown", e);
+      throw new IllegalStateException("cannot convert the message to JSON", e);
     }
   }
 

@@ -1,7 +1,7 @@
 /**
- * A page that shows running groups. {@link io.bowline.raft.examples.view.LiveView} serves it and
- * what a {@link io.bowline.raft.examples.view.Follower} has found; it knows nodes only by their
- * service for operators.
+ * A live web view of running groups. {@link io.bowline.raft.examples.view.Follower} collects status
+ * and events through the nodes' admin service, and {@link io.bowline.raft.examples.view.LiveView}
+ * serves them.
  */
 @NullMarked
 package io.bowline.raft.examples.view;

@@ -33,7 +33,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Three hosts in this process with some groups, the first of which has clients that write. */
+/** Three in-process hosts with several groups. A client writes continuously to the first group. */
 final class BusyHosts implements AutoCloseable {
   static final List<String> GROUPS =
       List.of("accounts", "carts", "orders-1", "orders-2", "orders-10", "stock");

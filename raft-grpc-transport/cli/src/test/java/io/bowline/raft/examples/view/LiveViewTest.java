@@ -32,8 +32,9 @@ import org.openqa.selenium.chrome.ChromeOptions;
 import org.openqa.selenium.interactions.Actions;
 
 /**
- * The page in Chromium, over nodes that work. It leaves its screenshots in {@code target}; with
- * {@code -Dview.seconds=60} their charts are full.
+ * Tests the live view against a cluster under load. The browser test needs Debian's chromium and
+ * chromium-driver, and writes screenshots to {@code target}. Use {@code -Dview.seconds=56} to fill
+ * the charts for the manual's screenshot.
  */
 class LiveViewTest {
   private static final File BROWSER = new File("/usr/bin/chromium");
@@ -44,7 +45,7 @@ class LiveViewTest {
   private BusyHosts cluster;
   private LiveView view;
 
-  @SuppressWarnings("NullAway.Init") // by the test that needs one
+  @SuppressWarnings("NullAway.Init") // set only by the browser test
   private ChromeDriver browser;
 
   @BeforeEach
@@ -105,9 +106,7 @@ class LiveViewTest {
       shows("#facts", "May fail\n0");
       picture("desktop-dark", 1280, 830, "dark");
       picture("phone-dark", 390, 1500, "dark");
-      assertThat(browser.manage().logs().get("browser").getAll())
-          .as("errors of the script")
-          .isEmpty();
+      assertThat(browser.manage().logs().get("browser").getAll()).as("JavaScript errors").isEmpty();
       view.close();
       shows("#summary", "this is its last picture");
     } finally {
@@ -161,9 +160,7 @@ class LiveViewTest {
     assertThat(text("#groups")).doesNotContain("carts");
     browser.executeScript("document.querySelector('figure').id = 'old'");
     await().until(() -> text("#old").isEmpty());
-    assertThat(text(":focus-visible"))
-        .as("the focus outlives a new picture")
-        .startsWith("orders-2");
+    assertThat(text(":focus-visible")).as("focus survives a refresh").startsWith("orders-2");
     browser.findElement(By.id("filter")).sendKeys(Keys.ESCAPE);
     new Actions(browser).sendKeys(Keys.TAB, Keys.ARROW_UP, Keys.ARROW_UP, Keys.ARROW_UP).perform();
     shows("#group", "accounts");
@@ -187,7 +184,7 @@ class LiveViewTest {
         Files.createDirectories(Path.of("target")).resolve("live-view-" + name + ".png"),
         browser.getScreenshotAs(OutputType.BYTES));
     assertThat(browser.executeScript("return document.documentElement.scrollWidth"))
-        .as("nothing sticks out")
+        .as("no horizontal overflow")
         .isEqualTo((long) width);
     assertThat(browser.executeScript("return getComputedStyle(document.body).backgroundColor"))
         .isEqualTo(scheme.equals("dark") ? "rgb(18, 21, 26)" : "rgb(245, 246, 248)");

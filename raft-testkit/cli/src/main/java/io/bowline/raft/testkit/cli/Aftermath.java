@@ -16,7 +16,10 @@ import java.nio.file.Path;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The report of a failure: the line that shows it again, a smaller run, a test, a picture. */
+/**
+ * Reports a simulation failure with its replay command and, on request, a shrunk plan, a regression
+ * test and an HTML timeline.
+ */
 final class Aftermath {
   private final @Nullable Path html;
   private final boolean shrink;
@@ -28,7 +31,7 @@ final class Aftermath {
     this.output = output;
   }
 
-  /** Runs a plan again; the exit code. */
+  /** Replays a plan and returns the exit code. */
   int replay(RunPlan plan) throws IOException {
     RunReport report = new SimulatedRun(plan, RunObserver.NONE).run();
     SimulationFailure seen = report.failure();
@@ -45,7 +48,7 @@ final class Aftermath {
             report.events(),
             report.hash()));
     if (seen == null) {
-      System.out.println("every check held");
+      System.out.println("all checks passed");
       draw(plan, report);
       return 0;
     }
@@ -53,7 +56,7 @@ final class Aftermath {
     return 1;
   }
 
-  /** Tells of a failure, and does with it what was asked for. */
+  /** Prints a failure, then shrinks and draws it if the options ask for that. */
   void show(CampaignFailure failure) throws IOException {
     System.out.println(failure.message().stripTrailing());
     if (failure.plan().schedule() == null) {
@@ -70,7 +73,7 @@ final class Aftermath {
         new Shrinker(failure, line -> System.err.print("\r\u001b[K" + line)).shrink();
     System.err.println();
     if (!shrunk.reproduced()) {
-      System.out.println("shrunk   no: the recorded faults alone do not show it again");
+      System.out.println("shrunk   no: the recorded faults alone do not reproduce the failure");
       return failure;
     }
     RunPlan plan = shrunk.failure().plan();
@@ -103,10 +106,11 @@ final class Aftermath {
       RunPicture picture = new RunPicture(report.nodes(), report.clients());
       RunReport drawn = new SimulatedRun(plan, picture).run();
       if (drawn.hash() != report.hash()) {
-        throw new IllegalStateException("the picture's run is another one than the replay");
+        throw new IllegalStateException(
+            "the run recorded for the timeline has a different hash than the replay");
       }
       picture.write(file, String.format(Locale.ROOT, "Bowline, seed 0x%X", plan.seed()));
-      System.out.println("picture  " + file);
+      System.out.println("timeline " + file);
     }
   }
 }

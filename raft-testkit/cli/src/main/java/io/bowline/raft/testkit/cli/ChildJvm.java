@@ -16,17 +16,20 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another process of this program that has some changed classes in front of its class path. It
- * tells what it finds by lines that begin with a {@link #MARK}, and ends with its parent.
+ * A child JVM with modified classes at the front of its class path. It reports results in lines
+ * that start with {@link #MARK}, and exits when its parent does.
  */
 final class ChildJvm implements AutoCloseable {
-  /** Begins each line that is meant for the parent: tests and libraries print what they like. */
+  /** Distinguishes messages for the parent from the output of tests and libraries. */
   static final String MARK = "@@";
 
-  /** Nothing that this program asks for works so long without a word, unless it never ends. */
+  /** CPU time without a message after which the child counts as hung. */
   private static final Duration SILENT_WORK = Duration.ofSeconds(40);
 
-  /** A busy machine may leave a process without a turn, but not for so long. */
+  /**
+   * Wall-clock time without a message after which the child counts as hung. It is long to tolerate
+   * a busy machine.
+   */
   private static final Duration SILENCE = Duration.ofMinutes(10);
 
   private final Process process;
@@ -39,7 +42,7 @@ final class ChildJvm implements AutoCloseable {
     reader.start();
   }
 
-  /** Starts {@code main}, with stderr of its own going where it is told. */
+  /** Starts {@code main} and redirects its standard error to {@code errors}. */
   static ChildJvm start(
       List<Path> classes, Path directory, ProcessBuilder.Redirect errors, List<String> main)
       throws IOException {
@@ -49,7 +52,7 @@ final class ChildJvm implements AutoCloseable {
     return new ChildJvm(builder.directory(directory.toFile()).start());
   }
 
-  /** How a process begins that has these classes in front of those of this one. */
+  /** Returns a {@code java} command that prepends {@code classes} to this JVM's class path. */
   static List<String> java(List<Path> classes) {
     StringBuilder path = new StringBuilder();
     for (Path folder : classes) {
@@ -75,7 +78,10 @@ final class ChildJvm implements AutoCloseable {
     return System.getProperty("java.class.path");
   }
 
-  /** The next words that it says; none when it has ended, null when it hangs. */
+  /**
+   * Waits for the child's next message and returns its fields. Returns an empty list if the child
+   * exited, or null if it hangs.
+   */
   @Nullable List<String> words() throws InterruptedException {
     long since = System.nanoTime();
     Duration before = worked();
@@ -95,7 +101,7 @@ final class ChildJvm implements AutoCloseable {
     return process.info().totalCpuDuration().orElse(Duration.ZERO);
   }
 
-  /** Hands on each line that is meant for us, and an empty one at the end. */
+  /** Queues the child's messages, followed by an empty line at the end of the stream. */
   private void read() {
     try (BufferedReader in = process.inputReader(StandardCharsets.UTF_8)) {
       for (String line = in.readLine(); line != null; line = in.readLine()) {
@@ -104,7 +110,7 @@ final class ChildJvm implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // the process was ended: so is the reading of what it says
+      // The child was killed. Treat this as the end of the stream.
     }
     lines.add("");
   }
@@ -114,13 +120,13 @@ final class ChildJvm implements AutoCloseable {
     process.destroyForcibly();
   }
 
-  /** Called in the child: says something to the parent. */
+  /** Sends a message to the parent. Called in the child. */
   static void say(String... words) {
     System.out.println(MARK + String.join("\t", words));
     System.out.flush();
   }
 
-  /** Says a line to the child. */
+  /** Sends a line to the child. */
   void tell(String line) throws IOException {
     Writer out = process.outputWriter(StandardCharsets.UTF_8);
     out.write(line + "\n");
@@ -128,8 +134,8 @@ final class ChildJvm implements AutoCloseable {
   }
 
   /**
-   * Called in the child: gives what its parent says, line by line. The process ends with its
-   * parent, for nobody would hear it any more.
+   * Returns a queue of the parent's lines, and halts this JVM when the parent exits. Called in the
+   * child.
    */
   static BlockingQueue<String> listen() {
     BlockingQueue<String> heard = new LinkedBlockingQueue<>();
@@ -146,7 +152,7 @@ final class ChildJvm implements AutoCloseable {
         heard.add(line);
       }
     } catch (IOException e) {
-      // the same as its end
+      // Treat a read error as the parent's exit.
     }
     Runtime.getRuntime().halt(1);
   }

@@ -13,17 +13,17 @@ import jdk.jfr.consumer.RecordedFrame;
 import jdk.jfr.consumer.RecordedMethod;
 import jdk.jfr.consumer.RecordingFile;
 
-/** The methods in which a piece of work spends its time, by samples of the JDK's recorder. */
+/** Finds the hottest methods of a task by sampling it with Java Flight Recorder. */
 final class Frames {
   private static final int SHOWN = 3;
   private static final String SAMPLE = "jdk.ExecutionSample";
 
   private Frames() {}
 
-  /** A method that was on top of the stack in so many of a hundred samples. */
+  /** A method and the percentage of samples in which it was on top of the stack. */
   record Share(String method, double percent) {}
 
-  /** The dearest three. */
+  /** Runs the task and returns its three hottest methods. */
   static List<Share> of(Runnable work) throws IOException {
     Path file = Files.createTempFile("speed", ".jfr");
     try (Recording recording = new Recording()) {

@@ -14,13 +14,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compiles a bug into a copy of its module, puts that in front of the class path of another
- * process, and has that process run default campaigns until a check sees it.
+ * Measures how quickly the simulator detects a bug. Compiles the bug into a copy of its module,
+ * then runs default campaigns on that copy in a child JVM until a check fails.
  */
 final class Hunt {
   private static final double LONG_ENOUGH_SECONDS = 60;
 
-  /** Stands for a check where a run, or its whole process, did not come to its end. */
+  /** Reported in place of a check name when a run hangs or the child JVM exits early. */
   static final String HANGS = "HANGS";
 
   private final Path root;
@@ -47,14 +47,14 @@ final class Hunt {
     }
   }
 
-  /** Hunts what was compiled into that folder. */
+  /** Runs the campaigns on already compiled classes and returns the result. */
   HuntResult hunt(String id, String edit, Path classes) throws IOException, InterruptedException {
     try (ChildJvm child = start(classes)) {
       return follow(id, edit, child);
     }
   }
 
-  /** Starts the campaigns on what was compiled into that folder. */
+  /** Starts a child JVM that runs the campaigns on {@code classes}. */
   ChildJvm start(Path classes) throws IOException {
     List<String> main = new ArrayList<>();
     main.add(HuntProbe.class.getName());
@@ -66,7 +66,10 @@ final class Hunt {
     return ChildJvm.start(List.of(classes), here, ProcessBuilder.Redirect.INHERIT, main);
   }
 
-  /** Shrinks what was found in the first block and draws it, in a process that has the bug. */
+  /**
+   * Shrinks the first seed block's failure and writes its HTML timeline, in a JVM that contains the
+   * bug.
+   */
   void draw(SeededBug bug, HuntResult result, Path html) throws IOException, InterruptedException {
     Path classes = work.resolve(bug.id());
     try {
@@ -92,20 +95,21 @@ final class Hunt {
   }
 
   /**
-   * Five blocks that share no seed, the same in each hunt, so that a table can be measured again.
+   * Returns the first seed of a block. Blocks are disjoint and fixed, so measurements are
+   * repeatable.
    */
   static long firstOf(int block) {
     return (long) block << 32;
   }
 
-  /** Has a process with sleeping mutants, see {@link MutantProbe}. */
+  /** Starts a {@link MutantProbe} JVM with all mutants disabled. */
   ChildJvm startAsleep(Path classes) throws IOException {
     List<String> main = List.of(MutantProbe.class.getName(), Long.toString(limitSeconds));
     Path here = Path.of("").toAbsolutePath();
     return ChildJvm.start(List.of(classes), here, ProcessBuilder.Redirect.INHERIT, main);
   }
 
-  /** What a process says of the mutant or bug that it hunts. */
+  /** Reads the child's reports for one bug or mutant until the result is known. */
   HuntResult follow(String id, String edit, ChildJvm child) throws InterruptedException {
     String check = "";
     String message = "";
@@ -117,7 +121,7 @@ final class Hunt {
       List<String> words = child.words();
       if (words == null || words.isEmpty()) {
         check = check.isEmpty() ? HANGS : check;
-        message = words == null ? "a run does not end" : "the process ended";
+        message = words == null ? "a run hung" : "the child JVM exited";
         seeds.add(runs + 1);
         seconds.add(worked);
         break;
@@ -161,11 +165,11 @@ final class Hunt {
     }
   }
 
-  /** What is in the way of a hunt in that directory; null if nothing is. */
+  /** Returns an error message if {@code root} is not a source checkout, otherwise null. */
   static @Nullable String problem(Path root) {
     Path sources = root.resolve("raft-core/src/main/java");
     return Files.isDirectory(sources)
         ? null
-        : "--root=" + root + " has no raft-core/src/main/java: name the root of a checkout";
+        : "--root=" + root + " has no raft-core/src/main/java: specify the root of a checkout";
   }
 }

@@ -26,49 +26,59 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description = {
-      "Puts one seeded bug after the other into a copy of raft-core and runs the default campaign,",
-      "with no setting of its own, until a check sees it. Keeps its results, and goes on where it",
-      "was stopped. Exit code: 0 all found, 1 not all, 2 wrong usage."
+      "Measures how quickly the simulator detects each seeded bug.",
+      "Applies each bug to a copy of raft-core and runs the default campaign until "
+          + "a check fails. Results are saved, so an interrupted hunt resumes.",
+      "Exit code: 0 all bugs detected, 1 some missed, 2 wrong usage."
     })
 final class HuntCommand implements Callable<Integer> {
   @Option(
       names = "--only",
       split = "\\s*,\\s*",
       splitSynopsisLabel = ",",
-      description = "Ids of bugs, such as E1,R7; default: all.")
+      description = "Bug IDs, such as E1,R7. Default: all.")
   List<String> only = List.of();
 
   @Option(
       names = "--results",
       defaultValue = "target/hunt.tsv",
-      description = "Kept from run to run.")
+      description = "File that stores results between runs.")
   Path results = Path.of("target", "hunt.tsv");
 
-  @Option(names = "--fresh", description = "Forget earlier results of the bugs that are hunted.")
+  @Option(names = "--fresh", description = "Discard the saved results of the selected bugs.")
   boolean fresh;
 
-  @Option(names = "--root", defaultValue = ".", description = "The checkout with the sources.")
+  @Option(names = "--root", defaultValue = ".", description = "Root of the source checkout.")
   Path root = Path.of(".");
 
   @Option(
       names = "--catalogue",
       defaultValue = "raft-testkit/src/test/resources/seeded-bugs",
-      description = "The folder with the bugs, below the root.")
+      description = "Directory of seeded bugs, relative to --root.")
   Path catalogue = Path.of("raft-testkit", "src", "test", "resources", "seeded-bugs");
 
-  @Option(names = "--limit", defaultValue = "600", description = "Seconds to look for one bug.")
+  @Option(
+      names = "--limit",
+      defaultValue = "600",
+      description = "CPU seconds per bug and seed block.")
   long limitSeconds;
 
-  @Option(names = "--blocks", defaultValue = "5", description = "Of seeds, to take the median of.")
+  @Option(
+      names = "--blocks",
+      defaultValue = "5",
+      description = "Number of seed blocks; their median is reported.")
   int blocks;
 
-  @Option(names = "--workers", defaultValue = "2", description = "Bugs beside one another.")
+  @Option(
+      names = "--workers",
+      defaultValue = "2",
+      description = "Number of bugs to test in parallel.")
   int workers;
 
   @Option(
       names = "--html",
       paramLabel = "FILE",
-      description = "Shrinks and draws one bug's finding.")
+      description = "Shrink one bug's failure and write its HTML timeline.")
   @Nullable Path html;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -78,13 +88,17 @@ final class HuntCommand implements Callable<Integer> {
     List<SeededBug> bugs = chosen();
     if (blocks < 1 || blocks > 99 || limitSeconds < 1) {
       throw wrong(
-          "--blocks=" + blocks + " --limit=" + limitSeconds + ": 1 to 99 blocks, 1 second or more");
+          "--blocks="
+              + blocks
+              + " --limit="
+              + limitSeconds
+              + ": --blocks must be 1 to 99, and --limit at least 1");
     }
     if (workers < 1) {
-      throw wrong("--workers=" + workers + ": 1 or more");
+      throw wrong("--workers=" + workers + ": must be at least 1");
     }
     if (html != null && bugs.size() != 1) {
-      throw wrong("--html=" + html + " draws one bug: name it by --only=ID");
+      throw wrong("--html=" + html + " needs exactly one bug: select it with --only=ID");
     }
     Map<String, HuntResult> known = readResults();
     if (fresh) {
@@ -143,7 +157,7 @@ final class HuntCommand implements Callable<Integer> {
       for (String id : only) {
         if (all.stream().noneMatch(bug -> bug.id().equals(id))) {
           List<String> ids = all.stream().map(SeededBug::id).toList();
-          throw wrong("--only=" + id + ": there is no such bug; there are " + ids);
+          throw wrong("--only=" + id + ": there is no such bug; choose from " + ids);
         }
       }
       return all.stream().filter(bug -> only.isEmpty() || only.contains(bug.id())).toList();

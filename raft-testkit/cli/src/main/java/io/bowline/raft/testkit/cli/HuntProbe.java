@@ -8,9 +8,9 @@ import java.util.PrimitiveIterator;
 import java.util.stream.LongStream;
 
 /**
- * The process of a hunt that has the bug on its class path: default campaigns over one block of
- * seeds after the other, each until the first finding. Tells its parent by lines. Time is the
- * processor's, so that a busy machine finds as much as a quiet one.
+ * The child JVM that contains a seeded bug. Runs the default campaign on each seed block until the
+ * first failure, and reports to the parent. Limits are in CPU time, so machine load does not affect
+ * the result.
  */
 final class HuntProbe {
   static final String ALIVE = "alive";
@@ -19,7 +19,7 @@ final class HuntProbe {
 
   private HuntProbe() {}
 
-  /** {@code args}: seconds for a block, then the first seed of each. */
+  /** Takes the CPU seconds per block, followed by the first seed of each block. */
   public static void main(String[] args) {
     ChildJvm.listen();
     double most = Double.parseDouble(args[0]);
@@ -30,7 +30,8 @@ final class HuntProbe {
   }
 
   /**
-   * Until the first finding, or so many seconds. Tells the sleeping mutants that each run reaches.
+   * Runs seeds until a check fails or the time limit passes. Reports the mutants that each run
+   * reaches.
    */
   static void hunt(LongStream seeds, double most) {
     double began = seconds();

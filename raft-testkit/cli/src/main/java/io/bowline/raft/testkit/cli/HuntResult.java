@@ -9,15 +9,16 @@ import java.util.Locale;
 import java.util.zip.CRC32;
 
 /**
- * The result of the hunt for one bug, as a line of the results file.
+ * The detection result for one bug, stored as a line of the results file.
  *
- * @param id of the bug
- * @param edit tells this edit from an earlier one of the same id
- * @param check that saw it first; empty if it was not found
- * @param seeds needed in each block
- * @param seconds of wall time in each block
- * @param slow one block only: it took over a minute, or no more were asked for
- * @param message of the first finding
+ * @param id the bug's ID
+ * @param edit checksum of the bug's patch, used to detect outdated results
+ * @param check the first check that failed, or empty if the bug was not detected
+ * @param seeds number of seeds run in each block
+ * @param seconds CPU time used in each block
+ * @param slow whether the hunt stopped early, as it does after a first block of over a minute, or
+ *     only one block was requested
+ * @param message the first failure's message
  */
 record HuntResult(
     String id,
@@ -59,11 +60,11 @@ record HuntResult(
     return String.join(",", values.stream().map(String::valueOf).toList());
   }
 
-  /** Reads {@link #line}. */
+  /** Parses the output of {@link #line}. */
   static HuntResult parse(String line) {
     String[] parts = line.split("\t", -1);
     if (parts.length != 7) {
-      throw new IllegalArgumentException("'" + line + "' is no line of a hunt's results");
+      throw new IllegalArgumentException("'" + line + "' is not a valid hunt result");
     }
     return new HuntResult(
         parts[0],
@@ -80,10 +81,10 @@ record HuntResult(
   }
 
   static final String HEADER =
-      "| bug | what the code does with it | seen by | seeds, median of the blocks | seconds |\n"
+      "| bug | description | detected by | seeds, median of the blocks | seconds |\n"
           + "|---|---|---|---|---|";
 
-  /** A row of the table. */
+  /** Formats this result as a Markdown table row. */
   String row(String title) {
     String needed =
         found() ? String.format(Locale.ROOT, "%,d", medianSeeds()) : "not in " + medianSeeds();

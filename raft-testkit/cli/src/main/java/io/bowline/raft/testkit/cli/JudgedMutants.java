@@ -13,16 +13,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Mutants that change nothing that anybody could demand, each with the reason. They are named by
- * the text of their edit, which holds while code moves. A line begins with what it is:
+ * The mutants that are declared equivalent to the original code, each with a reason. A mutant is
+ * identified by the text of its edit, so entries stay valid when code moves. File format:
  *
  * <pre>
  * # a comment
- * file    the file that it edits
+ * file    path of the source file
  * in      Type.method
- * -what stands there
- * +what the mutant has instead
- * because why that is equivalent
+ * -original line
+ * +mutated line
+ * because why the two are equivalent
  * </pre>
  */
 final class JudgedMutants {
@@ -34,7 +34,7 @@ final class JudgedMutants {
 
   private JudgedMutants() {}
 
-  /** Reads the file; there are none if it does not exist. */
+  /** Reads the file. A missing file counts as empty. */
   static JudgedMutants read(Path from) throws IOException {
     JudgedMutants judged = new JudgedMutants();
     if (Files.exists(from)) {
@@ -62,16 +62,20 @@ final class JudgedMutants {
       before.clear();
       after.clear();
     } else if (!line.isBlank() && !line.startsWith("#")) {
-      throw new IllegalArgumentException(where + ": '" + line + "' is no line of a judged mutant");
+      throw new IllegalArgumentException(
+          where + ": '" + line + "' is not a valid line in an equivalent-mutants file");
     }
   }
 
-  /** Why it is equivalent; null if nobody has said so. */
+  /** Returns why the mutant is equivalent, or null if it is not listed. */
   @Nullable String reason(Mutant mutant) {
     return reasons.get(text(mutant));
   }
 
-  /** Of the files that were looked at: those that are no mutants any more, for the code changed. */
+  /**
+   * Returns the entries that no longer match a mutant. Considers only files that occur in {@code
+   * all}.
+   */
   List<String> gone(List<Mutant> all) {
     Set<String> files = new HashSet<>();
     Set<String> left = new LinkedHashSet<>(reasons.keySet());
@@ -83,7 +87,7 @@ final class JudgedMutants {
     return List.copyOf(left);
   }
 
-  /** As it stands in the file, but for the reason. */
+  /** Formats the mutant as a file entry without the reason. */
   static String text(Mutant mutant) {
     return text(mutant.file(), mutant.place(), mutant.before(), mutant.after());
   }

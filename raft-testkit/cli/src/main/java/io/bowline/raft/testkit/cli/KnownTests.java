@@ -11,23 +11,26 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The times of unit tests and the mutants that each one reaches, kept in a file. They stay good for
- * one sample, and for a test class until it is changed.
+ * A file cache of each unit test's duration and the mutants that it reaches. An entry is valid for
+ * one mutant sample, until its test class changes. Thread-safe.
  */
 final class KnownTests {
-  /** A test method that holds without any edit, and the keys of the mutants that it reaches. */
+  /** A test method that passes on unmodified code, with the keys of the mutants that it reaches. */
   record Test(String testClass, String id, long millis, Set<String> reaches) {
-    /** The class without its package, and the method. */
+    /** Returns {@code SimpleClassName.method}. */
     String name() {
       String method = id.substring(id.lastIndexOf(':') + 1).replaceFirst("\\W.*", "");
       return testClass.substring(testClass.lastIndexOf('.') + 1) + "." + method;
     }
   }
 
-  /** The tests of a class whose file had that checksum. */
+  /** The tests of a class and the checksum of its class file. */
   private record OfClass(long checksum, List<Test> tests) {}
 
-  /** Of the {@code sample} only the {@code watched} could sleep beside one another. */
+  /**
+   * The file's contents. Coverage is known only for {@code watched}, the mutants of {@code sample}
+   * that could be compiled together.
+   */
   private record Kept(Set<String> sample, Set<String> watched, Map<String, OfClass> classes) {}
 
   private final Path file;
@@ -38,7 +41,7 @@ final class KnownTests {
     this.kept = kept;
   }
 
-  /** Reads the file; nothing is known if there is none, or it is of another sample. */
+  /** Reads the cache. It starts empty if the file is missing or belongs to another sample. */
   static KnownTests read(Path file, SleepingMutants asleep) throws IOException {
     Kept kept = new Kept(asleep.wanted(), asleep.keys(), new TreeMap<>());
     if (Files.exists(file)) {
@@ -51,7 +54,7 @@ final class KnownTests {
     return new KnownTests(file, kept);
   }
 
-  /** Forgets the classes that are gone or have changed; gives the names of the unknown ones. */
+  /** Evicts deleted and changed classes, and returns the classes that still need measuring. */
   synchronized List<String> unknownOf(Map<String, Long> checksums) {
     kept.classes()
         .entrySet()
@@ -66,7 +69,7 @@ final class KnownTests {
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /** The tests that reach it; all of them if that is not known. */
+  /** Returns the tests that reach the mutant, or all tests if its coverage is unknown. */
   synchronized List<Test> reaching(Mutant mutant) {
     String key = mutant.key();
     return kept.classes().values().stream()

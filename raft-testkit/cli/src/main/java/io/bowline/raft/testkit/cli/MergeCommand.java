@@ -18,16 +18,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Sums up the parts of a campaign that ran on several machines. */
+/** Merges the results of a campaign that ran in parts on several machines. */
 @Command(
     name = "merge",
     mixinStandardHelpOptions = true,
     description = {
-      "Sums up the summaries of all parts of a campaign. Exit code: 0 nothing found, 1 a check has fired,",
-      "a part is missing or a demanded rare event was never seen, 2 a file is none of this campaign."
+      "Merges the summaries of all parts of a campaign.",
+      "Exit code: 0 passed; 1 a check failed, a part is missing or a required "
+          + "coverage point was not reached; 2 a file is not a summary of this campaign."
     })
 final class MergeCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "DIR", description = "Where the parts have written their summaries.")
+  @Parameters(paramLabel = "DIR", description = "Directory that contains the summaries.")
   Path directory = Path.of("");
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -68,19 +69,23 @@ final class MergeCommand implements Callable<Integer> {
             .anyMatch(other -> !other.isBeside(next) || other.part() == next.part())) {
           throw new IOException(
               file
-                  + " is of another campaign, or a part is there twice: give each campaign a directory of its own");
+                  + " belongs to another campaign or duplicates a part: use a separate "
+                  + "directory for each campaign");
         }
         parts.add(next);
       }
     }
     if (parts.isEmpty()) {
       throw new IOException(
-          directory + " holds no summary: name the directory of `simulate --summary`");
+          directory + " holds no summary: specify the directory passed to `simulate --summary`");
     }
     return parts;
   }
 
-  /** As if one process had run them all, the hash too; its time is that of the slowest part. */
+  /**
+   * Returns the report, including the hash, that a single process would have produced. The wall
+   * time is the slowest part's.
+   */
   private static CampaignReport sum(List<Summary> parts) {
     return new CampaignReport(
         parts.get(0).first(),

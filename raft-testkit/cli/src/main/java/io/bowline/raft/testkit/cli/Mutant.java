@@ -5,17 +5,17 @@ import java.util.Locale;
 import java.util.zip.CRC32;
 
 /**
- * One edit of one file, as a slip of the pen would make it.
+ * A single source edit that imitates a programming mistake.
  *
- * @param file relative to the project's root, with slashes
- * @param place the type and method around it; with a number where the same edit is possible twice
- * @param operator what kind of slip it is
- * @param line where it begins, from 1
- * @param start the first character that makes way
- * @param end the first one behind that stays
- * @param put what stands there instead
- * @param before the lines that it touches, without what is left and right of them
- * @param after the same lines with the edit
+ * @param file path relative to the project root, with forward slashes
+ * @param place the enclosing type and method, numbered if the same edit occurs there more than once
+ * @param operator the kind of mutation
+ * @param line the first line, counted from 1
+ * @param start offset of the first replaced character
+ * @param end offset after the last replaced character
+ * @param put the replacement text
+ * @param before the affected lines without leading and trailing whitespace
+ * @param after the same lines after the edit
  */
 record Mutant(
     String file,
@@ -28,7 +28,7 @@ record Mutant(
     String before,
     String after) {
 
-  /** The kinds of slips. */
+  /** The mutation operators. */
   enum Operator {
     NEGATED,
     OPERAND,
@@ -42,7 +42,10 @@ record Mutant(
     return text.substring(0, start) + put + text.substring(end);
   }
 
-  /** The same edit in code that does it only when that number is called. */
+  /**
+   * Applies the edit behind a {@link MutantSwitch} condition, so it takes effect only while {@code
+   * number} is enabled.
+   */
   String applyAsleep(String text, int number) {
     String old = text.substring(start, end);
     String isOn = MutantSwitch.class.getName() + ".isOn(" + number + ")";
@@ -57,7 +60,7 @@ record Mutant(
     return start < other.end && other.start < end;
   }
 
-  /** Tells it from all others by its text, so that it stays the same while code moves. */
+  /** Returns an ID derived from the edit's text, which stays the same when code moves. */
   String key() {
     CRC32 crc = new CRC32();
     String text = String.join("\n", file, place, before, after);
@@ -65,13 +68,13 @@ record Mutant(
     return String.format(Locale.ROOT, "%08x", crc.getValue());
   }
 
-  /** Its package as the code speaks of it: {@code core}, {@code storage.log}. */
+  /** Returns the package relative to {@code io.bowline.raft}, such as {@code storage.log}. */
   String folder() {
     String name = className();
     return name.substring(0, name.lastIndexOf('.')).replace("io.bowline.raft.", "");
   }
 
-  /** Of the file that it edits, with the package. */
+  /** Returns the qualified name of the mutated class. */
   String className() {
     String sources = "/java/";
     return file.substring(file.indexOf(sources) + sources.length(), file.lastIndexOf('.'))

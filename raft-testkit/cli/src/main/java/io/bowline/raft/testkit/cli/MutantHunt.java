@@ -11,9 +11,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tries one mutant after the other: hunts it, and runs the unit tests if no check has seen it. A
- * check sees most mutants in its first runs or never, so the tests come between those and the rest
- * of the campaign. One thread.
+ * Tests one mutant at a time with the simulator and the unit tests. The simulator detects most
+ * mutants in its first few runs or never, so the unit tests run between those runs and the rest of
+ * the campaign. Not thread-safe.
  */
 final class MutantHunt implements AutoCloseable {
   private static final int FIRST_RUNS = 12;
@@ -26,7 +26,7 @@ final class MutantHunt implements AutoCloseable {
   private final @Nullable UnitTests tests;
   private final MutantCompiler compiler = new MutantCompiler(ChildJvm.classPath());
 
-  /** The process in which mutants sleep; null before the first, and after one that hung. */
+  /** The reused JVM with the switchable mutants. Null before first use and after a hang. */
   private @Nullable ChildJvm warm;
 
   MutantHunt(

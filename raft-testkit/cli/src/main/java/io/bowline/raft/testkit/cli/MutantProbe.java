@@ -3,15 +3,18 @@ package io.bowline.raft.testkit.cli;
 import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
 
-/** The process in which mutants sleep: wakes the one that its parent names, and hunts it. */
+/**
+ * The child JVM that contains the switchable mutants. Enables the mutant that the parent requests
+ * and runs simulations on it.
+ */
 final class MutantProbe {
   private MutantProbe() {}
 
-  /** {@code args}: seconds for each. A line of the parent has a mutant's number, then seeds. */
+  /** Takes the CPU seconds per mutant. Each input line has a mutant number followed by seeds. */
   public static void main(String[] args) throws InterruptedException {
     BlockingQueue<String> lines = ChildJvm.listen();
     double most = Double.parseDouble(args[0]);
-    while (true) { // the parent's end is that of this process
+    while (true) { // the JVM halts when the parent exits
       String[] words = lines.take().split(" ", -1);
       MutantSwitch.wake(Integer.parseInt(words[0]));
       HuntProbe.hunt(Arrays.stream(words).skip(1).mapToLong(Long::parseLong), most);

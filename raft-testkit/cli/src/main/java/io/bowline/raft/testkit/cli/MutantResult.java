@@ -3,20 +3,20 @@ package io.bowline.raft.testkit.cli;
 import java.util.Locale;
 
 /**
- * The fate of a mutant, as a line of the results file.
+ * The result for one mutant, stored as a line of the results file.
  *
- * @param key of the mutant
- * @param verdict how it ended
- * @param by the check or the test that killed it
- * @param seconds of the processor's time that it took
- * @param where it stands, for readers
+ * @param key the mutant's key
+ * @param verdict whether and how the mutant was killed
+ * @param by the check or test that killed it
+ * @param seconds CPU time spent on simulation
+ * @param where the source location, for display
  */
 record MutantResult(String key, Verdict verdict, String by, double seconds, String where) {
-  /** How a mutant ends. */
+  /** Whether and how a mutant was killed. The names are stored in the results file. */
   enum Verdict {
-    /** It does not compile. */
+    /** The mutant does not compile. */
     NONE,
-    /** A check of the simulator saw it. */
+    /** A simulator check failed. */
     SEEN,
     /** A unit test failed. */
     TESTED,
@@ -28,11 +28,11 @@ record MutantResult(String key, Verdict verdict, String by, double seconds, Stri
     return String.join("\t", key, verdict.name(), by, took, where);
   }
 
-  /** Reads {@link #line}. */
+  /** Parses the output of {@link #line}. */
   static MutantResult parse(String line) {
     String[] parts = line.split("\t", -1);
     if (parts.length != 5) {
-      throw new IllegalArgumentException("'" + line + "' is no line of mutants' results");
+      throw new IllegalArgumentException("'" + line + "' is not a valid mutant result");
     }
     return new MutantResult(
         parts[0], Verdict.valueOf(parts[1]), parts[2], Double.parseDouble(parts[3]), parts[4]);

@@ -18,9 +18,8 @@ import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which mutants are tried, and what became of them. The seed gives each mutant its place in the
- * queue by its text alone: where code has changed, the rest of the sample stays, and so do its
- * results. Safe for several threads.
+ * A random sample of mutants and their results. A mutant's sort order depends only on the seed and
+ * its text, so a code change leaves the rest of the sample and its results valid. Thread-safe.
  */
 final class MutantSample {
   private final List<Mutant> queue;
@@ -39,7 +38,7 @@ final class MutantSample {
     this.results = results;
   }
 
-  /** All mutants of some packages, which are folders with sources, and of those within them. */
+  /** Returns all mutants of the sources in the given directories and their subdirectories. */
   static List<Mutant> all(Path root, List<Path> packages) throws IOException {
     List<Mutant> all = new ArrayList<>();
     for (Path folder : packages) {
@@ -56,7 +55,7 @@ final class MutantSample {
     return all;
   }
 
-  /** A sample of that size, with what is known of it. */
+  /** Creates a sample and loads any saved results. */
   static MutantSample of(List<Mutant> all, long seed, int size, JudgedMutants judged, Path results)
       throws IOException {
     Map<Mutant, Long> places = new LinkedHashMap<>();
@@ -76,7 +75,7 @@ final class MutantSample {
     return sample;
   }
 
-  /** Those that will be taken, and some to spare for others that do not compile. */
+  /** Returns the mutants still to be tested, plus spares to replace any that do not compile. */
   synchronized List<Mutant> upcoming() {
     return queue.stream()
         .limit(Math.min(size + size / 2L, MutantSwitch.NUMBERS - 1))
@@ -99,7 +98,10 @@ final class MutantSample {
     return false;
   }
 
-  /** The next one that nobody has tried or judged; null when the sample is full. */
+  /**
+   * Takes the next mutant that is neither tested nor declared equivalent, or returns null if the
+   * sample is full.
+   */
   synchronized @Nullable Mutant take() {
     if (!hasUntried()) {
       return null;
@@ -108,7 +110,7 @@ final class MutantSample {
     return queue.get(next++);
   }
 
-  /** Keeps what became of one; one that does not compile is none, and another takes its place. */
+  /** Saves a result. A mutant that does not compile does not count towards the sample size. */
   synchronized void ended(Mutant mutant, MutantResult result) throws IOException {
     open--;
     known.put(result.key(), result);
@@ -119,7 +121,10 @@ final class MutantSample {
         results, result.line() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
   }
 
-  /** Forgets what lived, for more is checked now; for good, so that this too can be stopped. */
+  /**
+   * Discards the results of surviving mutants so that they are retested. Also rewrites the file, so
+   * an interrupted retest can resume.
+   */
   synchronized void forgetLived() throws IOException {
     known.values().removeIf(result -> result.verdict() == Verdict.LIVED);
     Files.write(results, known.values().stream().map(MutantResult::line).toList());
@@ -129,7 +134,7 @@ final class MutantSample {
     return drawn.size();
   }
 
-  /** Those that count, in the sample's order, whichever worker was ready first. */
+  /** Returns the finished mutants in sample order, regardless of the order of completion. */
   synchronized List<Mutant> drawn() {
     return queue.stream().filter(drawn::contains).toList();
   }

@@ -4,14 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Wakes one mutant of those that sleep in a process, and notes which of them the code has reached.
- * Public, for mutated code asks it.
+ * Enables one of the mutants compiled into this JVM, and records which mutants execution reaches.
+ * Public because mutated code calls it.
  */
 public final class MutantSwitch {
-  /** Names, as a property of the process, the mutant that is awake from its beginning on. */
+  /** System property with the number of the mutant to enable at startup. */
   static final String PROPERTY = "bowline.mutant";
 
-  /** Mutants have numbers below this one. */
+  /** Exclusive upper bound of mutant numbers. */
   static final int NUMBERS = 1 << 16;
 
   private static final boolean[] reached = new boolean[NUMBERS];
@@ -19,7 +19,7 @@ public final class MutantSwitch {
 
   private MutantSwitch() {}
 
-  /** Whether the mutant of that number is awake. */
+  /** Marks the mutant as reached and returns whether it is enabled. */
   public static boolean isOn(int number) {
     reached[number] = true;
     return awake == number;
@@ -29,7 +29,7 @@ public final class MutantSwitch {
     awake = number;
   }
 
-  /** The numbers that were asked for since the last call. */
+  /** Returns the numbers of the mutants reached since the last call. */
   static List<String> takeReached() {
     List<String> numbers = new ArrayList<>();
     for (int number = 1; number < NUMBERS; number++) {

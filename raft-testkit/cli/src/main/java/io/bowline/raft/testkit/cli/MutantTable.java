@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The fate of all mutants of a sample, by package, and the text of each mutant that nobody has
- * explained.
+ * The mutation test report: counts per package, followed by unexplained survivors and wrong or
+ * stale equivalence entries.
  */
 final class MutantTable {
   private final Map<String, Counts> packages = new TreeMap<>();
@@ -72,13 +72,14 @@ final class MutantTable {
   public String toString() {
     StringBuilder text = new StringBuilder();
     text.append(
-        "| package | mutants | seen by a check | killed by a test | equivalent | lived |\n");
+        "| package | mutants | killed by a check | killed by a test | equivalent | "
+            + "survived |\n");
     text.append("|---|---|---|---|---|---|\n");
     packages.forEach((name, counts) -> text.append(counts.row(name)));
     text.append(all.row("all"));
-    list(text, "lived, and nobody has said why:", holes);
-    list(text, "judged equivalent, and killed:", misjudged);
-    list(text, "judged, and not there any more, for the code has changed:", gone);
+    list(text, "survived and not declared equivalent:", holes);
+    list(text, "declared equivalent but killed:", misjudged);
+    list(text, "declared equivalent but no longer in the code:", gone);
     return text.toString();
   }
 

@@ -15,15 +15,19 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Makes slips in copies of the sources, and counts those that nothing sees. */
+/**
+ * The {@code mutants} command, which mutates copies of the sources and reports the surviving
+ * mutants.
+ */
 @Command(
     name = "mutants",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description = {
-      "Makes mutants of the sources, one edit each, draws a sample, and runs the default campaign",
-      "and then the unit tests on each until one sees it. Keeps its results, and goes on where it",
-      "was stopped. Exit code: 0 each is killed or judged equivalent, 1 not all, 2 wrong usage."
+      "Runs mutation tests on raft-core.",
+      "Tests a random sample of mutants with the default campaign and the unit "
+          + "tests. Results are saved, so an interrupted run resumes.",
+      "Exit code: 0 all mutants killed or declared equivalent, 1 otherwise, 2 wrong" + " usage."
     })
 final class MutantsCommand implements Callable<Integer> {
   @Option(
@@ -31,52 +35,59 @@ final class MutantsCommand implements Callable<Integer> {
       split = "\\s*,\\s*",
       splitSynopsisLabel = ",",
       defaultValue = "core,runtime,storage",
-      description = "Of io.bowline.raft in raft-core.")
+      description = "Packages to mutate, relative to io.bowline.raft.")
   List<String> packages = List.of();
 
-  @Option(names = "--sample", defaultValue = "100", description = "How many are tried.")
+  @Option(names = "--sample", defaultValue = "100", description = "Number of mutants to test.")
   int size;
 
-  @Option(names = "--seed", description = "Of the sample; default: a fresh one, which is printed.")
+  @Option(
+      names = "--seed",
+      description = "Seed for sampling. Default: a random seed, which is printed.")
   @Nullable Long seed;
 
   @Option(
       names = "--limit",
       defaultValue = "40",
-      description = "Seconds of work for the campaign on each.")
+      description = "CPU seconds of simulation per mutant.")
   long limitSeconds;
 
-  @Option(names = "--workers", defaultValue = "2", description = "Mutants beside one another.")
+  @Option(
+      names = "--workers",
+      defaultValue = "2",
+      description = "Number of mutants to test in parallel.")
   int workers;
 
   @Option(
       names = "--tests",
       defaultValue = "raft-core/target/test-classes",
-      description = "Compiled unit tests, below the root; none: campaigns alone.")
+      description = "Directory of compiled unit tests, relative to --root, or 'none' to skip them.")
   String tests = "";
 
   @Option(
       names = "--test-limit",
       defaultValue = "30",
-      description = "Seconds for the tests that reach a mutant, as they take without it.")
+      description = "Seconds of unit tests per mutant, measured on unmodified code.")
   long testLimitSeconds;
 
   @Option(
       names = "--results",
       defaultValue = "target/mutants.tsv",
-      description = "Kept from run to run.")
+      description = "File that stores results between runs.")
   Path results = Path.of("target", "mutants.tsv");
 
   @Option(
       names = "--equivalent",
       defaultValue = "raft-testkit/src/test/resources/equivalent.mutants",
-      description = "Those that change nothing, with the reasons, below the root.")
+      description = "File that lists the equivalent mutants, relative to --root.")
   Path equivalent = Path.of("raft-testkit", "src", "test", "resources", "equivalent.mutants");
 
-  @Option(names = "--again", description = "Try those that lived once more: there are new checks.")
+  @Option(
+      names = "--again",
+      description = "Retest the surviving mutants, for example after adding checks.")
   boolean again;
 
-  @Option(names = "--root", defaultValue = ".", description = "The checkout with the sources.")
+  @Option(names = "--root", defaultValue = ".", description = "Root of the source checkout.")
   Path root = Path.of(".");
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -85,14 +96,14 @@ final class MutantsCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException, ExecutionException {
     List<Path> folders = folders();
     if (size < 1 || limitSeconds < 1 || workers < 1) {
-      throw wrong("--sample, --limit and --workers are 1 or more");
+      throw wrong("--sample, --limit and --workers must be at least 1");
     }
     String problem = tests.equals("none") ? null : UnitTests.problem(root.resolve(tests));
     if (problem != null) {
       throw wrong(problem);
     }
     long from = seed == null ? Campaign.freshSeed() : seed;
-    System.out.println("the sample of seed " + from + "; the same again: --seed " + from);
+    System.out.println("sampling with seed " + from + "; repeat with --seed " + from);
     List<Mutant> all = MutantSample.all(root, folders);
     JudgedMutants judged = judged();
     MutantSample sample = sample(all, from, judged);
@@ -162,7 +173,7 @@ final class MutantsCommand implements Callable<Integer> {
       bar.setExtraMessage("compiles");
       SleepingMutants asleep =
           SleepingMutants.compile(root, work.resolve("asleep"), sample.upcoming());
-      bar.setExtraMessage("looks which runs and tests reach them");
+      bar.setExtraMessage("measuring mutant coverage");
       UnitTests unitTests = tests(asleep);
       if (unitTests != null) {
         unitTests.surveys(asleep, workers).forEach(threads::start);

@@ -39,10 +39,9 @@ import javax.tools.SimpleJavaFileObject;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds every single edit of a source text that a slip could make, on its syntax tree. Types are
- * not known here: an edit that does not compile is no mutant, and another one is drawn. What only
- * speaks (logs, messages, {@code toString}) and what only checks (invariants) is left alone:
- * nothing depends on it while the code is right.
+ * Generates the mutants of a source file from its syntax tree. Types are not resolved, so some
+ * mutants do not compile and are discarded later. Logging, messages, {@code toString} and invariant
+ * checks are not mutated, because correct code does not depend on them.
  */
 final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
   private static final Map<Tree.Kind, String> BOUNDS =
@@ -52,7 +51,7 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
           Tree.Kind.GREATER_THAN, ">=",
           Tree.Kind.GREATER_THAN_EQUAL, ">");
 
-  /** What a method gives that has forgotten its work, by how its type is written. */
+  /** Constants that replace a return value, by the return type's name in the source. */
   private static final Map<String, List<String>> CONSTANTS =
       Map.of(
           "boolean", List.of("true", "false"),
@@ -78,7 +77,7 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
     this.positions = positions;
   }
 
-  /** All that can be made of the text of that file, in the order in which it stands there. */
+  /** Returns all mutants of the file in source order. */
   static List<Mutant> mutants(JavaCompiler compiler, String file, String text) throws IOException {
     JavaFileObject source =
         new SimpleJavaFileObject(URI.create("mem:///" + file), JavaFileObject.Kind.SOURCE) {
@@ -137,8 +136,8 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
   }
 
   /**
-   * Constants are compiled into the classes that use them, so that an edit here would change half
-   * of it.
+   * Skips static fields. Constants are inlined into other classes, so a mutation would affect only
+   * some uses.
    */
   @Override
   public @Nullable Void visitVariable(VariableTree tree, @Nullable Void unused) {
@@ -147,7 +146,10 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
         : super.visitVariable(tree, null);
   }
 
-  /** What is returned there is not what the method returns. */
+  /**
+   * Leaves a lambda's return values alone, because its return type is not that of the enclosing
+   * method.
+   */
   @Override
   public @Nullable Void visitLambdaExpression(LambdaExpressionTree tree, @Nullable Void unused) {
     List<String> before = constants;
@@ -223,7 +225,7 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
           }
         }
         default -> {
-          // equality is negated where a condition depends on it
+          // Equality is covered by negating the enclosing condition.
         }
       }
     }
@@ -244,7 +246,7 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
       case "Math.min" -> add(Operator.MIN_MAX, tree, textOf(tree).replaceFirst("min", "max"));
       case "Math.max" -> add(Operator.MIN_MAX, tree, textOf(tree).replaceFirst("max", "min"));
       default -> {
-        // any other call is dropped where it is a statement
+        // Other calls are mutated by removing their statement.
       }
     }
     return super.visitMethodInvocation(tree, null);
@@ -319,7 +321,7 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
             after));
   }
 
-  /** Lines as they are compared: how far they are indented says nothing. */
+  /** Strips each line, so that indentation does not affect comparisons. */
   private static String lines(String text) {
     return String.join("\n", text.lines().map(String::strip).toList());
   }

@@ -4,11 +4,11 @@ import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 
-/** Shows how far this program is. */
+/** Creates the progress bars of the testkit commands. */
 final class Progress {
   private Progress() {}
 
-  /** A bar on stderr, so that stdout has the results alone. */
+  /** Creates a bar on standard error, so that standard output contains only results. */
   static ProgressBar bar(String name, long of, String unit) {
     return new ProgressBarBuilder()
         .setTaskName(name)

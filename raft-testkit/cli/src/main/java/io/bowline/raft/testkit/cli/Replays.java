@@ -12,11 +12,11 @@ import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Reads the run that {@code --replay} names. */
+/** Parses and formats {@code --replay} arguments. */
 final class Replays {
   private Replays() {}
 
-  /** The plan of a file if there is one of that name, else of a seed. */
+  /** Reads the argument as a plan file if that file exists, and as a seed otherwise. */
   static RunPlan plan(String named, int nodes, Set<FaultArea> areas, CommandSpec spec)
       throws IOException {
     Path file = Path.of(named);
@@ -28,14 +28,14 @@ final class Replays {
     } catch (NumberFormatException e) {
       throw new CommandLine.ParameterException(
           spec.commandLine(),
-          "--replay=" + named + " is neither a seed such as 0x5DEE nor a file that is there");
+          "--replay=" + named + " is neither a seed such as 0x5DEE nor an existing file");
     } catch (IllegalArgumentException e) {
       throw new CommandLine.ParameterException(
           spec.commandLine(), "--replay=" + named + ": " + e.getMessage());
     }
   }
 
-  /** The one command that shows a failure again. */
+  /** Returns the command that reproduces a failure. */
   static String line(CampaignFailure failure) {
     RunPlan plan = failure.plan();
     StringBuilder line = new StringBuilder("simulate --replay ");

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The seeds whose runs reach each sleeping mutant. One seed is one run: where the code does not
- * come to an edit, the run with it is the run without it, and can be left out.
+ * Records which seeds reach each mutant. Runs are deterministic, so a seed that never reaches the
+ * mutated code cannot detect the mutant and is skipped.
  */
 final class SeedReach {
   private final Map<String, List<Long>> seeds = new HashMap<>();
@@ -16,9 +16,10 @@ final class SeedReach {
   private SeedReach() {}
 
   /**
-   * Runs the campaign once with all mutants asleep, for as long as one of them is hunted.
+   * Runs the campaign with all mutants disabled, for the time limit of one mutant.
    *
-   * @throws IllegalStateException if it fails: each mutant would count as seen
+   * @throws IllegalStateException if the campaign fails, because every mutant would then count as
+   *     killed
    */
   static SeedReach survey(Hunt hunt, SleepingMutants asleep)
       throws IOException, InterruptedException {
@@ -40,7 +41,7 @@ final class SeedReach {
     }
   }
 
-  /** In the campaign's order. */
+  /** Returns the seeds that reach the mutant, in campaign order. */
   List<Long> of(Mutant mutant) {
     return seeds.getOrDefault(mutant.key(), List.of());
   }

@@ -22,31 +22,38 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Runs a campaign, or one seed again. */
+/** The {@code simulate} command, which runs a campaign of simulations or replays one run. */
 @Command(
     name = "simulate",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     subcommands = MergeCommand.class,
     description = {
-      "Runs shipped nodes, logs and clients in a simulated world of faults, one seed a run, and",
-      "checks each event. Exit code: 0 nothing found, 1 a check has fired or a rare event that is",
-      "demanded was never seen, 2 wrong usage."
+      "Runs the production code in a deterministic simulator with fault injection.",
+      "Each seed defines one run, and every event is checked.",
+      "Exit code: 0 passed, 1 a check failed or a required coverage point was not "
+          + "reached, 2 wrong usage."
     })
 final class SimulateCommand implements Callable<Integer> {
   private static final String AREAS =
       "network, node, disk, clock, client, operator (or their first three letters)";
 
-  @Option(names = "--seeds", paramLabel = "FROM..TO", description = "A block, both ends included.")
+  @Option(
+      names = "--seeds",
+      paramLabel = "FROM..TO",
+      description = "Inclusive range of seeds to run.")
   @Nullable String seeds;
 
-  @Option(names = "--minutes", paramLabel = "M", description = "Fresh seeds for so long.")
+  @Option(
+      names = "--minutes",
+      paramLabel = "M",
+      description = "Run new seeds for this many minutes.")
   @Nullable Double minutes;
 
   @Option(
       names = "--replay",
       paramLabel = "SEED|FILE",
-      description = "One seed again, or a plan that --shrink has written.")
+      description = "Replay a seed, or a plan file written by --shrink.")
   @Nullable String replay;
 
   @Option(
@@ -54,50 +61,57 @@ final class SimulateCommand implements Callable<Integer> {
       split = "\\s*,\\s*",
       splitSynopsisLabel = ",",
       paramLabel = "AREA",
-      description = "Faults of: " + AREAS)
+      description = "Inject faults only in these areas: " + AREAS)
   List<String> only = List.of();
 
   @Option(
       names = "--nodes",
       paramLabel = "N",
       defaultValue = "0",
-      description = "1 to 7; 0: drawn.")
+      description = "Number of nodes, 1 to 7; 0 lets the seed decide.")
   int nodes;
 
-  @Option(names = "--workers", paramLabel = "W", defaultValue = "1", description = "Runs at once.")
+  @Option(
+      names = "--workers",
+      paramLabel = "W",
+      defaultValue = "1",
+      description = "Number of parallel runs.")
   int workers = 1;
 
-  @Option(names = "--shrink", description = "Makes what was found smaller and writes it down.")
+  @Option(names = "--shrink", description = "Minimize a failing run and save its plan.")
   boolean shrink;
 
-  @Option(names = "--html", paramLabel = "FILE", description = "Draws the failure, or the replay.")
+  @Option(
+      names = "--html",
+      paramLabel = "FILE",
+      description = "Write an HTML timeline of the failure or replay.")
   @Nullable Path html;
 
   @Option(
       names = "--output",
       paramLabel = "DIR",
       defaultValue = "target/simulate",
-      description = "Where shrunk plans go.")
+      description = "Directory for shrunk plans.")
   Path output = Path.of("target", "simulate");
 
   @Option(
       names = "--parts",
       paramLabel = "N",
       defaultValue = "1",
-      description = "Cuts --seeds into so many parts, and runs one of them.")
+      description = "Split --seeds into N parts and run one of them.")
   int parts = 1;
 
   @Option(
       names = "--part",
       paramLabel = "I",
       defaultValue = "${env:JOB_COMPLETION_INDEX:-0}",
-      description = "Which one, from 0; by default JOB_COMPLETION_INDEX.")
+      description = "The part to run, from 0. Defaults to JOB_COMPLETION_INDEX if set.")
   int part;
 
   @Option(
       names = "--summary",
       paramLabel = "DIR",
-      description = "Where the sums of --seeds go, for merge.")
+      description = "Directory for the summary that simulate merge reads.")
   @Nullable Path summary;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -107,13 +121,17 @@ final class SimulateCommand implements Callable<Integer> {
     requireOneSource();
     if (nodes < 0 || nodes > RunPlan.MAX_NODES) {
       throw wrong(
-          "--nodes=" + nodes + ": 1 to " + RunPlan.MAX_NODES + ", or 0 to let each seed draw");
+          "--nodes="
+              + nodes
+              + ": must be 1 to "
+              + RunPlan.MAX_NODES
+              + ", or 0 to let the seed decide");
     }
     if (workers < 1) {
-      throw wrong("--workers=" + workers + ": at least 1");
+      throw wrong("--workers=" + workers + ": must be at least 1");
     }
     if (seeds == null && (parts != 1 || summary != null)) {
-      throw wrong("--parts and --summary are of a block: give --seeds");
+      throw wrong("--parts and --summary require --seeds");
     }
     Aftermath aftermath = new Aftermath(html, shrink, output);
     String again = replay;
@@ -127,7 +145,8 @@ final class SimulateCommand implements Callable<Integer> {
     if (failure != null) {
       aftermath.show(failure);
     } else if (!report.missing().isEmpty()) {
-      System.out.println("never seen, though demanded: " + String.join(", ", report.missing()));
+      System.out.println(
+          "required coverage points not reached: " + String.join(", ", report.missing()));
     }
     return report.passed() ? 0 : 1;
   }
@@ -135,8 +154,7 @@ final class SimulateCommand implements Callable<Integer> {
   private void requireOneSource() {
     int given = (seeds == null ? 0 : 1) + (minutes == null ? 0 : 1) + (replay == null ? 0 : 1);
     if (given != 1) {
-      throw wrong(
-          given + " of --seeds, --minutes and --replay are given: name the seeds by exactly one");
+      throw wrong(given + " of --seeds, --minutes and --replay are given: specify exactly one");
     }
   }
 
@@ -147,7 +165,7 @@ final class SimulateCommand implements Callable<Integer> {
     Double time = minutes;
     if (time != null) {
       if (!(time > 0)) {
-        throw wrong("--minutes=" + time + ": more than 0, such as --minutes 0.5");
+        throw wrong("--minutes=" + time + ": must be positive, such as --minutes 0.5");
       }
       first = Campaign.freshSeed();
       total = (long) (time * 60);
@@ -188,7 +206,8 @@ final class SimulateCommand implements Callable<Integer> {
               + part
               + " of --parts="
               + parts
-              + ": no more parts than seeds, and one of them from 0");
+              + ": --parts must be between 1 and the number of seeds, and --part between "
+              + "0 and --parts minus 1");
     }
     return new long[] {
       Summary.firstOf(all[0], all[1], part, parts),
@@ -215,9 +234,9 @@ final class SimulateCommand implements Callable<Integer> {
         return new long[] {from, to};
       }
     } catch (NumberFormatException e) {
-      throw wrong("--seeds=" + text + ": " + e.getMessage() + ", write --seeds 1..1000");
+      throw wrong("--seeds=" + text + ": " + e.getMessage() + "; expected a range such as 1..1000");
     }
-    throw wrong("--seeds=" + text + ": two numbers, the lower first: --seeds 0x1000..0x13FF");
+    throw wrong("--seeds=" + text + ": expected an ascending range such as 0x1000..0x13FF");
   }
 
   private Set<FaultArea> areas() {
@@ -228,7 +247,8 @@ final class SimulateCommand implements Callable<Integer> {
           Arrays.stream(FaultArea.values())
               .filter(a -> wanted.length() >= 3 && a.name().startsWith(wanted))
               .findFirst()
-              .orElseThrow(() -> wrong("--only=" + word + " is no area: choose of " + AREAS));
+              .orElseThrow(
+                  () -> wrong("--only=" + word + " is not a fault area: choose from " + AREAS));
       areas.add(area);
     }
     return areas.isEmpty() ? EnumSet.allOf(FaultArea.class) : areas;

@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Many mutants in one set of classes, each asleep until its number is called: a process that has
- * warmed up serves them all. Most of the work of a short hunt is that of a compiler in a new
- * process. Read by several threads.
+ * Many mutants compiled into one set of classes, each disabled until {@link MutantSwitch} enables
+ * it. One warm JVM can then test them all, which avoids the JIT compilation that dominates a short
+ * campaign. Read-only once compiled, and shared between threads.
  */
 final class SleepingMutants {
   private final Path classes;
@@ -27,7 +27,7 @@ final class SleepingMutants {
     this.classes = classes;
   }
 
-  /** Compiles as many of them as stand beside one another. */
+  /** Compiles the mutants together, skipping any that overlap another or do not compile. */
   static SleepingMutants compile(Path root, Path classes, List<Mutant> mutants) throws IOException {
     Hunt.delete(classes);
     SleepingMutants all = new SleepingMutants(classes);
@@ -56,7 +56,7 @@ final class SleepingMutants {
         asleep.put(mutant, before + asleep.size() + 1);
       }
     }
-    if (!compiles(compiler, file, text, asleep)) { // one by one: a mutant may take a name away
+    if (!compiles(compiler, file, text, asleep)) { // retry singly: an edit may drop a declaration
       Map<Mutant, Integer> all = asleep;
       asleep = new LinkedHashMap<>();
       for (Map.Entry<Mutant, Integer> next : all.entrySet()) {
@@ -86,22 +86,22 @@ final class SleepingMutants {
     return classes;
   }
 
-  /** What it is called by; 0 if it is none of them, and needs classes of its own. */
+  /** Returns the mutant's switch number, or 0 if it must be compiled separately. */
   int number(Mutant mutant) {
     return numbers.getOrDefault(mutant.key(), 0);
   }
 
-  /** The keys of all that were to be compiled. */
+  /** Returns the keys of all requested mutants, including skipped ones. */
   Set<String> wanted() {
     return wanted;
   }
 
-  /** The keys of those that sleep. */
+  /** Returns the keys of the compiled mutants. */
   Set<String> keys() {
     return new TreeSet<>(numbers.keySet());
   }
 
-  /** The keys of those whose numbers stand there, with commas between them. */
+  /** Returns the keys for a comma-separated list of switch numbers. */
   Set<String> keys(String told) {
     Set<String> some = Set.of(told.split(",", -1));
     Set<String> keys = keys();

@@ -18,31 +18,40 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Measures the simulator's speed on this machine: the default mix, the queue alone, and where the
- * time goes.
+ * Measures the throughput of the default campaign and of the bare event queue, and lists the
+ * hottest methods.
  */
 @Command(
     name = "speed",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description = {
-      "Measures the default campaign on one worker: run it with nothing else running. The last",
-      "round is profiled beside those that count. Exit code: 0, or 1 if a check has fired."
+      "Measures the simulator's speed on one worker.",
+      "Run it on an idle machine. An extra round is profiled after the measured "
+          + "rounds. Exit code: 0, or 1 if a check failed."
     })
 final class SpeedCommand implements Callable<Integer> {
   private static final double NANOS_PER_HOUR = 3_600e9;
 
-  @Option(names = "--seconds", paramLabel = "S", defaultValue = "60", description = "Of a round.")
+  @Option(
+      names = "--seconds",
+      paramLabel = "S",
+      defaultValue = "60",
+      description = "Duration of each round.")
   int seconds = 60;
 
-  @Option(names = "--rounds", paramLabel = "R", defaultValue = "3", description = "That count.")
+  @Option(
+      names = "--rounds",
+      paramLabel = "R",
+      defaultValue = "3",
+      description = "Number of measured rounds.")
   int rounds = 3;
 
   @Option(
       names = "--first",
       paramLabel = "SEED",
       defaultValue = "1",
-      description = "Of each round.")
+      description = "First seed of each round.")
   long first = 1;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -52,14 +61,15 @@ final class SpeedCommand implements Callable<Integer> {
     if (seconds < 1 || rounds < 1 || first < 0) {
       String given = "--seconds=" + seconds + " --rounds=" + rounds + " --first=" + first;
       throw new CommandLine.ParameterException(
-          spec.commandLine(), given + ": at least 1 second, 1 round and seed 0");
+          spec.commandLine(),
+          given + ": --seconds and --rounds must be at least 1, and --first at least 0");
     }
     List<CampaignReport> counted = new ArrayList<>();
     List<Frames.Share> dearest;
     double alone;
     try (ProgressBar bar = Progress.bar("speed", rounds + 3L, " rounds")) {
       bar.setExtraMessage("warm-up");
-      counted.add(round()); // dropped below: it has warmed up what the others run
+      counted.add(round()); // warm-up, excluded from the results below
       for (int i = 0; i < rounds; i++) {
         bar.step().setExtraMessage("round " + (i + 1));
         counted.add(round());

@@ -16,13 +16,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sums of one part of a campaign, as a file of JSON.
+ * The totals of one part of a campaign, stored as JSON.
  *
- * @param first seed of the whole campaign
- * @param last its last one
- * @param part from 0
- * @param options what else decides the runs; parts that differ in it are of different campaigns
- * @param failure what a check has seen, with how to see it again; null if nothing
+ * @param first first seed of the entire campaign
+ * @param last last seed of the entire campaign
+ * @param part index of this part, from 0
+ * @param options other options that affect the runs, equal in all parts of a campaign
+ * @param failure the failure message and replay command, or null if no check failed
  */
 record Summary(
     long first,
@@ -42,7 +42,7 @@ record Summary(
   private static final Gson GSON =
       new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create();
 
-  /** The first seed of that part of a block; parts differ in length by one at most. */
+  /** Returns the first seed of a part. Part sizes differ by at most one. */
   static long firstOf(long first, long last, int part, int parts) {
     long seeds = last - first + 1;
     return first + seeds / parts * part + Math.min(part, seeds % parts);
@@ -77,7 +77,7 @@ record Summary(
         failure);
   }
 
-  /** Whether it is a part of the same campaign. */
+  /** Returns whether {@code other} belongs to the same campaign. */
   boolean isBeside(Summary other) {
     return first == other.first
         && last == other.last
@@ -85,7 +85,7 @@ record Summary(
         && options.equals(other.options);
   }
 
-  /** As {@code part-N.json}, whole or not at all: a part that is run again replaces its file. */
+  /** Atomically writes {@code part-N.json}, replacing the file of any earlier run. */
   void write(Path directory) throws IOException {
     Files.createDirectories(directory);
     Path temp =
@@ -104,8 +104,8 @@ record Summary(
         return read;
       }
     } catch (JsonParseException e) {
-      // said below
+      // Reported below like any other invalid content.
     }
-    throw new IOException(file + " is no summary: give what `simulate --summary` has written");
+    throw new IOException(file + " is not a summary written by `simulate --summary`");
   }
 }

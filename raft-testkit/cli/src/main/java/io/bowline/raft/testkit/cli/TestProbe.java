@@ -15,8 +15,8 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /**
- * The process that runs unit tests with a mutant on its class path, one after the other, and tells
- * whether each holds. A test that fails once and then holds says nothing about the mutant.
+ * The child JVM that runs unit tests against a mutant and reports each result. A failed test is
+ * retried once, so that a flaky failure does not kill the mutant.
  */
 final class TestProbe {
   static final String HOLDS = "holds";
@@ -25,11 +25,11 @@ final class TestProbe {
 
   private TestProbe() {}
 
-  /** A line of the parent has the milliseconds that a test may take, then the test's unique id. */
+  /** Reads lines from the parent, each with a timeout in milliseconds and a test's unique ID. */
   public static void main(String[] args) throws InterruptedException {
     BlockingQueue<String> lines = ChildJvm.listen();
     Launcher launcher = LauncherFactory.create();
-    while (true) { // the parent's end is that of this process
+    while (true) { // the JVM halts when the parent exits
       String[] words = lines.take().split(" ", 2);
       long millis = Long.parseLong(words[0]);
       String verdict = run(launcher, words[1], millis);
@@ -46,18 +46,20 @@ final class TestProbe {
       test.get(millis, TimeUnit.MILLISECONDS);
       return heard.getSummary().getFailures().isEmpty() ? HOLDS : FAILS;
     } catch (ExecutionException e) {
-      return FAILS; // JUnit lets a lack of memory through
+      return FAILS; // JUnit rethrows OutOfMemoryError
     } catch (TimeoutException e) {
       return HANGS;
     }
   }
 
-  /** The tests that the build runs, one at a time. */
+  /**
+   * Builds a request that runs the selected tests sequentially, except those tagged {@code long}.
+   */
   static LauncherDiscoveryRequest request(DiscoverySelector selector) {
     return LauncherDiscoveryRequestBuilder.request()
         .selectors(selector)
         .filters(TagFilter.excludeTags("long"))
-        // what a mutant breaks is no example for the next one
+        // Do not replay one mutant's failing samples against the next mutant.
         .configurationParameter("jqwik.database", "")
         .configurationParameter("jqwik.shrinking.default", "OFF")
         .configurationParameter("junit.jupiter.execution.parallel.enabled", "false")

@@ -11,13 +11,13 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * The process that runs unit tests while all mutants sleep. It tells of each test method that holds
- * how long it takes and which mutants it reaches.
+ * The child JVM that runs the unit tests with all mutants disabled. Reports each passing test's
+ * duration and the mutants that it reaches.
  */
 final class TestSurvey implements TestExecutionListener {
   private final String testClass;
 
-  /** The method that runs; its cases, if it has several, count as one test. */
+  /** The running test method. All cases of a parameterized method count as one test. */
   private @Nullable TestIdentifier running;
 
   private long beganNanos;
@@ -27,7 +27,7 @@ final class TestSurvey implements TestExecutionListener {
     this.testClass = testClass;
   }
 
-  /** {@code args}: names of test classes. */
+  /** Takes the names of the test classes. */
   public static void main(String[] args) {
     ChildJvm.listen();
     Launcher launcher = LauncherFactory.create();
@@ -36,7 +36,7 @@ final class TestSurvey implements TestExecutionListener {
           TestProbe.request(DiscoverySelectors.selectClass(name)), new TestSurvey(name));
       ChildJvm.say(name);
     }
-    Runtime.getRuntime().halt(0); // threads that tests have left behind
+    Runtime.getRuntime().halt(0); // do not wait for threads leaked by tests
   }
 
   @Override

@@ -16,12 +16,13 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unit tests of a module, run against mutants. They are run once without any edit, which tells
- * how long each takes, which mutants it reaches, and whether it fails here anyway: then it says
- * nothing.
+ * Runs a module's unit tests against mutants. A baseline run on unmodified code measures each
+ * test's duration and mutant coverage. Tests that fail in the baseline are excluded.
  */
 final class UnitTests {
-  /** A test hangs when it takes so many times its own time, and the time of a cold start. */
+  /**
+   * A test's timeout is its baseline duration times this factor, plus an allowance for JVM startup.
+   */
   private static final int SLOWER_AT_MOST = 10;
 
   private static final long START_MILLIS = 40_000;
@@ -32,11 +33,11 @@ final class UnitTests {
   private final long limitMillis;
 
   /**
-   * Tests.
+   * Creates a runner.
    *
-   * @param module the folder in which they run
-   * @param classes where they are compiled to
-   * @param limitSeconds for the tests of one mutant, by their times without any edit
+   * @param module the tests' working directory
+   * @param classes the directory of compiled tests
+   * @param limitSeconds time budget per mutant, in terms of baseline durations
    */
   UnitTests(Path module, Path classes, KnownTests known, long limitSeconds) {
     this.module = module;
@@ -45,7 +46,7 @@ final class UnitTests {
     this.limitMillis = TimeUnit.SECONDS.toMillis(limitSeconds);
   }
 
-  /** What is in the way of running any; null if nothing is. */
+  /** Returns an error message if the tests cannot run, otherwise null. */
   static @Nullable String problem(Path classes) {
     try {
       Class.forName("org.junit.platform.launcher.Launcher");
@@ -57,7 +58,7 @@ final class UnitTests {
         : "--tests=" + classes + ": there is no such folder; compile the tests, or use none";
   }
 
-  /** The work of measuring the classes that are not known yet, in at most so many parts. */
+  /** Returns at most {@code parts} tasks that measure the test classes missing from the cache. */
   List<Callable<Void>> surveys(SleepingMutants asleep, int parts) throws IOException {
     Map<String, Long> checksums = checksums();
     List<String> unknown = known.unknownOf(checksums);
@@ -93,7 +94,7 @@ final class UnitTests {
     while (true) {
       List<String> words = child.words();
       if (words == null || words.isEmpty()) {
-        throw new IllegalStateException(name + " does not come to its end without any mutant");
+        throw new IllegalStateException(name + " hangs or exits even without a mutant");
       }
       if (words.size() == 1) {
         return tests;
@@ -103,7 +104,7 @@ final class UnitTests {
     }
   }
 
-  /** Of each test class, by its name. */
+  /** Returns the checksum of each test class file, by class name. */
   private Map<String, Long> checksums() throws IOException {
     Map<String, Long> checksums = new TreeMap<>();
     try (Stream<Path> all = Files.walk(classes)) {
@@ -120,11 +121,14 @@ final class UnitTests {
     return checksums;
   }
 
-  /** The first test that fails with these classes, where that number is awake; empty if none. */
+  /**
+   * Describes the first test that fails with the mutant enabled, or returns an empty string if all
+   * pass.
+   */
   String killer(Mutant mutant, Path mutated, int number) throws IOException, InterruptedException {
     List<String> main =
         List.of(
-            "-XX:TieredStopAtLevel=1", // it lives too short for the better compiler to pay
+            "-XX:TieredStopAtLevel=1", // the JVM is too short-lived to benefit from C2
             "-D" + MutantSwitch.PROPERTY + "=" + number,
             TestProbe.class.getName());
     try (ChildJvm child = start(mutated, main)) {
@@ -141,7 +145,8 @@ final class UnitTests {
   }
 
   /**
-   * Of those that reach it the tests of its own class first, then the quickest, up to the limit.
+   * Selects tests that reach the mutant, up to the time budget: first the tests of the mutated
+   * class, then the fastest.
    */
   private List<KnownTests.Test> chosen(Mutant mutant) {
     List<KnownTests.Test> reaching = new ArrayList<>(known.reaching(mutant));

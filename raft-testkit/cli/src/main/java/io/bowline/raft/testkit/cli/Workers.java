@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Runs the tasks of one command beside one another. Called by one thread. */
+/** Runs a command's tasks in parallel. Not thread-safe. */
 final class Workers implements AutoCloseable {
   private final ExecutorService threads;
   private final List<Future<?>> started = new ArrayList<>();
@@ -21,7 +21,7 @@ final class Workers implements AutoCloseable {
     started.add(threads.submit(task));
   }
 
-  /** Waits for all that were started; throws what the first of them has thrown. */
+  /** Waits for the tasks in submission order, and throws at the first failed task. */
   void await() throws InterruptedException, ExecutionException {
     for (Future<?> task : started) {
       task.get();

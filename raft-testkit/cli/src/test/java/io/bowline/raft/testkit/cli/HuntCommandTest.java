@@ -16,7 +16,10 @@ class HuntCommandTest {
 
   @TempDir Path temp;
 
-  /** A node that votes for every candidate is found at once; what was found is not hunted again. */
+  /**
+   * Uses a quickly detected bug, in which a node votes for every candidate. The second run reuses
+   * the saved result.
+   */
   @Test
   void aBugIsFoundAndKept() throws IOException {
     Path results = temp.resolve("hunt.tsv");
@@ -73,7 +76,7 @@ class HuntCommandTest {
     assertWrong("--only=E999: there is no such bug", "--root", ROOT, "--only", "E999");
     assertWrong("--catalogue=none: there is no folder", "--root", ROOT, "--catalogue", "none");
     assertWrong("name another file", "--root", ROOT, "--results", broken.toString());
-    assertWrong("name it by --only=ID", "--root", ROOT, "--html", "a.html");
+    assertWrong("select it with --only=ID", "--root", ROOT, "--html", "a.html");
   }
 
   private static void assertWrong(String expected, String... args) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A campaign in parts. */
+/** Tests splitting a campaign into parts and merging their summaries. */
 class MergeCommandTest {
   @TempDir Path summaries;
 
@@ -78,9 +78,9 @@ class MergeCommandTest {
     assertThat(merge().err()).contains("holds no summary");
     summary(0, 2, null).write(summaries);
     summary(1, 3, null).write(summaries);
-    assertThat(merge().err()).contains("part-1.json is of another campaign");
+    assertThat(merge().err()).contains("part-1.json belongs to another campaign");
     Files.writeString(summaries.resolve("part-1.json"), "{\"parts\": 2");
-    assertThat(merge().err()).contains("part-1.json is no summary");
+    assertThat(merge().err()).contains("part-1.json is not a summary");
     assertThat(merge().exit()).isEqualTo(2);
     assertThat(simulate("--parts", "4", "--part", "4").err()).contains("--part=4 of --parts=4");
   }

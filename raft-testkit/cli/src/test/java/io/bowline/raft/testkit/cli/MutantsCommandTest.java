@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MutantsCommandTest {
   @TempDir Path temp;
 
-  /** A checkout whose core has one rule that the simulator holds and one that it cannot see. */
+  /** Creates a minimal checkout that contains only {@code EntryId}. */
   private Path root() throws IOException {
     Path real = Path.of("..", "..", "raft-core", "src", "main", "java", "io", "bowline", "raft");
     Path folder = temp.resolve("raft-core/src/main/java/io/bowline/raft/model");
@@ -27,7 +27,7 @@ class MutantsCommandTest {
     return temp;
   }
 
-  /** A small hunt; what is given stands for what is set here. */
+  /** Runs a short mutation test. The given option and value pairs override the defaults. */
   private Output mutants(String... given) throws IOException {
     Map<String, String> options = new LinkedHashMap<>();
     options.put("--root", root().toString());
@@ -60,7 +60,7 @@ class MutantsCommandTest {
     assertThat(temp.resolve("mutated")).doesNotExist();
   }
 
-  /** Nothing runs: each mutant of the sample is known to be equivalent. */
+  /** Every mutant in the sample is declared equivalent, so none is run. */
   @Test
   void whatWasJudgedIsNotTried() throws IOException {
     Path folder = root().resolve("raft-core/src/main/java/io/bowline/raft/model");
@@ -74,7 +74,7 @@ class MutantsCommandTest {
 
     assertThat(output.exit()).as(output.out() + output.err()).isZero();
     assertThat(output.out())
-        .contains("| all | 3 | 0 | 0 | 3 | 0 |", "not there any more", "A.gone");
+        .contains("| all | 3 | 0 | 0 | 3 | 0 |", "no longer in the code", "A.gone");
     assertThat(temp.resolve("r.tsv")).doesNotExist();
   }
 
@@ -86,7 +86,7 @@ class MutantsCommandTest {
     assertThat(mutants("--packages", "none").err()).contains("--packages=none: there is no folder");
     assertThat(mutants("--tests", "none/here").err()).contains("--tests=", "use none");
     assertThat(mutants("--equivalent", "broken").err())
-        .contains("broken:1: 'no result' is no line");
+        .contains("broken:1: 'no result' is not a valid line");
     Output results = mutants("--results", temp.resolve("broken").toString());
     assertThat(results.err()).contains("name another file");
     assertThat(results.exit()).isEqualTo(2);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class MutatorTest {
   private static final String FILE = "m/src/main/java/a/b/A.java";
 
-  /** Each kind of slip once, and nothing where text is only spoken or checked. */
+  /** Logging, messages and invariant checks must not be mutated. */
   @Test
   void eachSlipIsMadeWhereItCanBe() throws IOException {
     String text =
@@ -78,7 +78,7 @@ class MutatorTest {
             text.replace("of > 1", "of >= 1"));
   }
 
-  /** The same slip at the same text is told apart by its turn; where it stands does not count. */
+  /** Identical edits are distinguished by occurrence number, not by line. */
   @Test
   void aMutantIsKnownByItsTextWhileCodeMoves() throws IOException {
     String method = "  void go() {\n    stop();\n    stop();\n  }\n";
@@ -91,7 +91,10 @@ class MutatorTest {
         .doesNotHaveDuplicates();
   }
 
-  /** Both texts are there, and the number decides; an overlapping edit would break the first. */
+  /**
+   * The source contains both versions, and the switch selects one. Overlapping edits cannot be
+   * combined.
+   */
   @Test
   void aSleepingMutantKeepsTheOldTextBesideTheNewOne() throws IOException {
     String text = "class A {\n  boolean yes(int of) {\n    go();\n    return of > 1;\n  }\n}\n";

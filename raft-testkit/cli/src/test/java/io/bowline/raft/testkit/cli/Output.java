@@ -7,7 +7,7 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import picocli.CommandLine;
 
-/** What a command prints, and its exit code. */
+/** The exit code and captured output of a command. */
 record Output(int exit, String out, String err) {
   static Output of(String... args) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();

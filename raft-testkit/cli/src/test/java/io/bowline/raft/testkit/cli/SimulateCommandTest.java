@@ -40,7 +40,7 @@ class SimulateCommandTest {
         Output.of("simulate", "--replay", "0x61", "--nodes", "3", "--html", html.toString());
 
     assertThat(output.exit()).as(output.out() + output.err()).isZero();
-    assertThat(output.out()).contains("seed 0x61: 3 nodes", "every check held", "picture");
+    assertThat(output.out()).contains("seed 0x61: 3 nodes", "all checks passed", "timeline");
     assertThat(Files.readString(html)).contains("<canvas", "AppendEntries");
   }
 
@@ -61,13 +61,14 @@ class SimulateCommandTest {
       value = {
         "simulate|0 of --seeds, --minutes and --replay are given",
         "simulate --seeds 1..2 --minutes 1|2 of --seeds, --minutes and --replay are given",
-        "simulate --seeds 9|--seeds=9: two numbers, the lower first: --seeds 0x1000..0x13FF",
-        "simulate --seeds 9..3|--seeds=9..3: two numbers, the lower first",
+        "simulate --seeds 9|--seeds=9: expected an ascending range such as " + "0x1000..0x13FF",
+        "simulate --seeds 9..3|--seeds=9..3: expected an ascending range",
         "simulate --seeds a..b|--seeds=a..b:",
-        "simulate --seeds 1..2 --only net,dusk|--only=dusk is no area: choose of network, node",
-        "simulate --seeds 1..2 --nodes 8|--nodes=8: 1 to 7, or 0",
-        "simulate --seeds 1..2 --workers 0|--workers=0: at least 1",
-        "simulate --minutes 0|--minutes=0.0: more than 0",
+        "simulate --seeds 1..2 --only net,dusk|--only=dusk is not a fault area: "
+            + "choose from network, node",
+        "simulate --seeds 1..2 --nodes 8|--nodes=8: must be 1 to 7, or 0",
+        "simulate --seeds 1..2 --workers 0|--workers=0: must be at least 1",
+        "simulate --minutes 0|--minutes=0.0: must be positive",
         "simulate --minutes many|--minutes",
         "simulate --replay nowhere.plan|--replay=nowhere.plan is neither a seed",
         "simulate --colour|--colour",
