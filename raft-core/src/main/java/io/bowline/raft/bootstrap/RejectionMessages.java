@@ -16,11 +16,11 @@ final class RejectionMessages {
   static String anotherFounding(
       NodeId self, DirectoryState mine, NodeId peer, DirectoryState theirs) {
     return self
-        + " with bootstrap ID "
+        + " has bootstrap ID "
         + mine.founding().id()
-        + " rejects "
+        + ", but "
         + peer
-        + " with bootstrap ID "
+        + " has bootstrap ID "
         + theirs.founding().id()
         + ": they were bootstrapped separately and cannot form one group"
         + WAYS_OUT;
