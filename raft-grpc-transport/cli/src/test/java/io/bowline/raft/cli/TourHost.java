@@ -184,7 +184,7 @@ final class TourHost implements AutoCloseable {
     public DiskFile open(Path file) throws IOException {
       if (has(file, "unreadable")
           && StackWalker.getInstance()
-              .walk(all -> all.anyMatch(frame -> frame.getClassName().endsWith(".Backup")))) {
+              .walk(all -> all.anyMatch(frame -> frame.getClassName().endsWith(".BackupJob")))) {
         throw new IOException("Input/output error");
       }
       return super.open(file);
