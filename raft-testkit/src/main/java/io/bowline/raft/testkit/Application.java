@@ -3,19 +3,20 @@ package io.bowline.raft.testkit;
 import io.bowline.raft.testkit.service.Served;
 
 /**
- * A service for a simulated cluster: a state machine with its codecs, what clients ask of it, and
- * what must be true of the answers. One object may serve several runs at once, on several threads:
- * it holds no state of a run.
+ * A service to test in a simulated cluster: its state machine, codecs, client workload and
+ * correctness conditions.
  *
- * @param <C> the commands and queries
- * @param <R> the replies
+ * <p>Concurrent runs may share one instance, so it must hold no per-run state.
+ *
+ * @param <C> the command and query type
+ * @param <R> the reply type
  */
 public interface Application<C, R> extends Served<C, R> {
   /**
-   * What must hold when everything is healed and has come to rest: of what clients were told and of
-   * what the replicas hold.
+   * Checks the client outcomes and the replicas' final states after the cluster has healed and
+   * settled. Any unchecked exception fails the run.
    *
-   * @throws AssertionError or any unchecked exception if it does not: the run fails
+   * @throws AssertionError if the final state is wrong
    */
   default void checkEnd(RunEnd<C, R> end) {}
 }

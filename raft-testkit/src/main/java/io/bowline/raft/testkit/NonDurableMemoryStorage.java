@@ -29,8 +29,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For tests: a storage that says "durable" of what is in memory only. It survives {@code close} and
- * {@code resume} on the same object, and nothing else.
+ * In-memory storage for tests only. It reports writes as durable, but the data survives only a
+ * {@code close} and {@code resume} on the same object.
  */
 public final class NonDurableMemoryStorage implements StorageProvider {
   private final List<EntryBatch> batches = new ArrayList<>();
@@ -39,7 +39,7 @@ public final class NonDurableMemoryStorage implements StorageProvider {
   private Ballot ballot = Ballot.NONE;
   private boolean open;
 
-  /** An empty one. */
+  /** Creates an empty storage. */
   public NonDurableMemoryStorage() {}
 
   @Override
@@ -50,7 +50,7 @@ public final class NonDurableMemoryStorage implements StorageProvider {
   @Override
   public synchronized Identity owner() throws StorageException {
     if (identity == null) {
-      throw new StorageException("there is no storage yet: bootstrap");
+      throw new StorageException("the storage does not exist yet: bootstrap it first");
     }
     return identity;
   }
@@ -78,7 +78,8 @@ public final class NonDurableMemoryStorage implements StorageProvider {
       RandomGenerator random)
       throws StorageException {
     if (identity != null) {
-      throw new StorageException("there is a storage of " + identity.node() + " already: resume");
+      throw new StorageException(
+          "the storage of " + identity.node() + " already exists: resume it instead");
     }
     Incarnation incarnation = Incarnation.draw(random);
     return start(
@@ -90,11 +91,12 @@ public final class NonDurableMemoryStorage implements StorageProvider {
       ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
       throws StorageException {
     Identity found = owner();
-    found.requireOwner("this memory", cluster, group, node);
+    found.requireOwner("the in-memory storage", cluster, group, node);
     if (open) {
-      throw new StorageException("this memory is held by node " + node + " of this process");
+      throw new StorageException(
+          "the in-memory storage is held by node " + node + " of this process");
     }
-    found.requireNotFenced("this memory");
+    found.requireNotFenced("the in-memory storage");
     return start(found.nextStart(random.nextLong()));
   }
 
@@ -169,7 +171,7 @@ public final class NonDurableMemoryStorage implements StorageProvider {
       }
     }
 
-    /** What says why nothing more is written; {@code null} if it is. */
+    /** Returns the error for writes to a fenced storage, or {@code null} if writes are allowed. */
     private @Nullable StorageException refusal() {
       Identity now = identity();
       now.requireFounded();

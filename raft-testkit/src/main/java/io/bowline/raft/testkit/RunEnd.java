@@ -6,14 +6,14 @@ import io.bowline.raft.testkit.service.Replica;
 import java.util.List;
 
 /**
- * A run that has come to rest: nobody asks any more, each call has ended, and what was healed has
- * applied all that was committed.
+ * The final state of a run: clients have stopped, all calls have completed, and every healed node
+ * has applied all committed entries.
  *
- * @param calls of all clients, in the order in which they were asked
- * @param replicas the state machines of the nodes that were healed
- * @param faults that struck
- * @param <C> the commands and queries
- * @param <R> the replies
+ * @param calls the calls of all clients, in invocation order
+ * @param replicas the state machines of the healed nodes
+ * @param faults the injected faults
+ * @param <C> the command and query type
+ * @param <R> the reply type
  */
 public record RunEnd<C, R>(
     List<ClientCall<C, R>> calls, List<Replica<C, R>> replicas, FaultSchedule faults) {
@@ -23,7 +23,7 @@ public record RunEnd<C, R>(
     replicas = List.copyOf(replicas);
   }
 
-  /** What each replica answers to a query, asked directly. */
+  /** Runs a query directly on each replica, bypassing Raft, and returns the replies. */
   public List<R> answers(C query) {
     return replicas.stream().map(replica -> answer(replica, query)).toList();
   }
@@ -32,7 +32,8 @@ public record RunEnd<C, R>(
     try {
       return replica.query(query);
     } catch (Exception e) {
-      throw new IllegalStateException("a replica at rest does not answer " + query, e);
+      throw new IllegalStateException(
+          "at the end of the run, a replica failed to answer " + query, e);
     }
   }
 
@@ -41,12 +42,12 @@ public record RunEnd<C, R>(
     return commands(ClientCall.Ending.ACKNOWLEDGED);
   }
 
-  /** The commands that certainly never took effect. */
+  /** Returns the commands that were rejected and are known not to have taken effect. */
   public List<C> refused() {
     return commands(ClientCall.Ending.REFUSED);
   }
 
-  /** The commands of which their clients do not know whether they took effect. */
+  /** Returns the commands whose outcome is unknown to their clients. */
   public List<C> unknown() {
     return commands(ClientCall.Ending.UNKNOWN);
   }

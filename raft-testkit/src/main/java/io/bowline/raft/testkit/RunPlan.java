@@ -11,17 +11,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which run it is: a seed, and what of it is not left to the seed.
+ * Defines a simulation run: a seed and optional fixed parameters. Immutable.
  *
- * @param seed decides everything that is not pinned here
- * @param nodes how many voters, 1 to 7; 0 lets the seed draw
- * @param clients how many clients, 1 to 16; 0 lets the seed draw
- * @param areas in which faults may be drawn
- * @param schedule exactly these faults strike and none is drawn; {@code null} draws them
- * @param maxOperations after so many, clients ask for nothing more; {@link Long#MAX_VALUE} for no
- *     such end
- * @param length for which clients ask and faults strike, of virtual time, before everything is
- *     healed; {@code null} draws 10 to 40 s
+ * @param seed determines every choice that the other components leave open
+ * @param nodes the number of voters, 1 to 7, or 0 for a random number
+ * @param clients the number of clients, 1 to 16, or 0 for a random number
+ * @param areas the enabled fault categories
+ * @param schedule the faults to inject, or {@code null} to generate them from the seed
+ * @param maxOperations the limit on client operations, or {@link Long#MAX_VALUE} for none
+ * @param length the virtual time during which faults are injected before the cluster is healed, or
+ *     {@code null} for a random 10 to 40 s
  */
 public record RunPlan(
     long seed,
@@ -32,22 +31,29 @@ public record RunPlan(
     long maxOperations,
     @Nullable Duration length) {
 
-  /** Most voters that a run can have. */
+  /** The maximum number of initial voters in a run. */
   public static final int MAX_NODES = ClusterSettings.MAX_NODES;
 
-  /** Most clients that a run can have. */
+  /** The maximum number of clients in a run. */
   public static final int MAX_CLIENTS = ClusterSettings.MAX_CLIENTS;
 
   /**
-   * Checks the ranges.
+   * Validates the components.
    *
-   * @throws IllegalArgumentException if nodes or clients are not within them, or the number of
-   *     operations or the length is negative
+   * @throws IllegalArgumentException if {@code nodes} or {@code clients} is out of range, or {@code
+   *     maxOperations} or {@code length} is negative
    */
   public RunPlan {
     if (nodes < 0 || nodes > MAX_NODES || clients < 0 || clients > MAX_CLIENTS) {
       throw new IllegalArgumentException(
-          "0 to " + MAX_NODES + " nodes and 0 to " + MAX_CLIENTS + " clients, 0 for drawn ones");
+          "a run takes 0 to "
+              + MAX_NODES
+              + " nodes and 0 to "
+              + MAX_CLIENTS
+              + " clients (0 means random), but got "
+              + nodes
+              + " and "
+              + clients);
     }
     if (maxOperations < 0) {
       throw new IllegalArgumentException("maxOperations is negative: " + maxOperations);
@@ -57,53 +63,53 @@ public record RunPlan(
     }
     EnumSet<FaultArea> copy = EnumSet.noneOf(FaultArea.class);
     copy.addAll(areas);
-    areas = Collections.unmodifiableSet(copy); // in the order of the enum
+    areas = Collections.unmodifiableSet(copy); // Iterates in enum order.
   }
 
-  /** All that this seed draws, with all kinds of faults. */
+  /** Returns a plan that enables all fault areas and leaves every choice to the seed. */
   public static RunPlan of(long seed) {
     return new RunPlan(seed, 0, 0, EnumSet.allOf(FaultArea.class), null, Long.MAX_VALUE, null);
   }
 
   /**
-   * Whether a world of many groups follows the run: for one seed in 32, if size and faults are left
-   * to it.
+   * Returns whether a multi-group simulation follows the run. This applies to one seed in 32,
+   * provided that the cluster size is random and all fault areas are enabled.
    */
   boolean hasManyGroups() {
     return nodes == 0 && areas.size() == FaultArea.values().length && ManyGroupsRun.isDrawnBy(seed);
   }
 
-  /** The same with another seed. */
+  /** Returns a copy with the given seed. */
   public RunPlan withSeed(long other) {
     return new RunPlan(other, nodes, clients, areas, schedule, maxOperations, length);
   }
 
-  /** The same with so many voters, 0 for drawn. */
+  /** Returns a copy with the given number of voters, 1 to 7, or 0 for a random number. */
   public RunPlan withNodes(int count) {
     return new RunPlan(seed, count, clients, areas, schedule, maxOperations, length);
   }
 
-  /** The same with so many clients, 0 for drawn. */
+  /** Returns a copy with the given number of clients, 1 to 16, or 0 for a random number. */
   public RunPlan withClients(int count) {
     return new RunPlan(seed, nodes, count, areas, schedule, maxOperations, length);
   }
 
-  /** The same with faults drawn in these areas only. */
+  /** Returns a copy that injects faults only from the given areas. */
   public RunPlan withAreas(Set<FaultArea> some) {
     return new RunPlan(seed, nodes, clients, some, schedule, maxOperations, length);
   }
 
-  /** The same with exactly these faults; {@code null} draws them again. */
+  /** Returns a copy that injects the given faults, or random faults if {@code null}. */
   public RunPlan withSchedule(@Nullable FaultSchedule faults) {
     return new RunPlan(seed, nodes, clients, areas, faults, maxOperations, length);
   }
 
-  /** The same with so many operations at most. */
+  /** Returns a copy with the given limit on client operations. */
   public RunPlan withMaxOperations(long most) {
     return new RunPlan(seed, nodes, clients, areas, schedule, most, length);
   }
 
-  /** The same for so long; {@code null} draws it again. */
+  /** Returns a copy with the given virtual duration, or a random duration if {@code null}. */
   public RunPlan withLength(@Nullable Duration time) {
     return new RunPlan(seed, nodes, clients, areas, schedule, maxOperations, time);
   }

@@ -8,19 +8,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one run.
+ * The result of one simulation run.
  *
- * @param seed of the run
- * @param hash of everything that happened; equal for two runs of one plan on any JVM
- * @param events items taken from the simulator's queue
- * @param simulatedNanos of virtual time
- * @param operations that clients and embedders asked for
- * @param faults how often each kind struck
- * @param marks how often each named rare event occurred
- * @param schedule the faults that struck, to be given to another run
- * @param failure what a check saw, or {@code null} if everything held
- * @param nodes how many voters there were
- * @param clients how many clients there were
+ * @param seed the run's seed
+ * @param hash the hash of the event trace; the same plan gives the same hash on any JVM
+ * @param events the number of simulator events processed
+ * @param simulatedNanos the elapsed virtual time in nanoseconds
+ * @param operations the number of requests, whether made through a client or directly on a node
+ * @param faults the number of injections per fault kind
+ * @param marks the number of hits per coverage point
+ * @param schedule the injected faults, which another run can replay
+ * @param failure the failed check, or {@code null} if all checks passed
+ * @param nodes the number of initial voters
+ * @param clients the number of clients
  */
 public record RunReport(
     long seed,
@@ -45,15 +45,15 @@ public record RunReport(
     return StateCalls.of(marks);
   }
 
-  /** Whether every check held. */
+  /** Returns whether all checks passed. */
   public boolean passed() {
     return failure == null;
   }
 
   /**
-   * This, if every check held.
+   * Returns this report if all checks passed.
    *
-   * @throws SimulationFailure what a check saw otherwise
+   * @throws SimulationFailure if a check failed
    */
   public RunReport requirePassed() {
     if (failure != null) {

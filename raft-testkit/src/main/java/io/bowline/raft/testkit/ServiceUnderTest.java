@@ -17,12 +17,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link Application} put together in a test: a state machine, what clients ask, and what must
- * hold. Say all of it before the first run; from then on any number of runs may share it.
+ * Builds an {@link Application} from a state machine, a client workload and correctness conditions.
  *
- * @param <C> the commands and queries
- * @param <R> the replies
- * @param <M> the state machine
+ * <p>Configuration is not thread-safe and must finish before the first run. After that, any number
+ * of runs may share the instance.
+ *
+ * @param <C> the command and query type
+ * @param <R> the reply type
+ * @param <M> the state machine type
  */
 public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
     implements Application<C, R> {
@@ -31,7 +33,7 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   private final Codec<R> replies;
   private BiFunction<RandomGenerator, Long, C> asks =
       (random, serial) -> {
-        throw new IllegalStateException("clients know no command: say asking(...)");
+        throw new IllegalStateException("no command generator is set: call asking(...)");
       };
   private Function<RandomGenerator, @Nullable C> queries = random -> null;
   private Consumer<? super M> invariant = any -> {};
@@ -47,7 +49,7 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   }
 
   /**
-   * A service that nobody asks anything yet.
+   * Creates a service with no workload yet.
    *
    * @param machine creates an empty state machine that shares nothing with the others; called when
    *     a node starts without durable state, and for snapshot checks
@@ -57,44 +59,49 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
     return new ServiceUnderTest<>(machine, commands, replies);
   }
 
-  /** What a client asks for next, drawn from that source and from nothing else. */
+  /** Sets the command generator. It must use no randomness other than the supplied generator. */
   public ServiceUnderTest<C, R, M> asking(Function<RandomGenerator, C> command) {
     return asking((random, serial) -> command.apply(random));
   }
 
-  /** The same, told the number of the request, from 1, over all clients. */
+  /**
+   * Sets a command generator that also receives the request number, counted from 1 across all
+   * clients.
+   */
   public ServiceUnderTest<C, R, M> asking(BiFunction<RandomGenerator, Long, C> command) {
     asks = command;
     return this;
   }
 
   /**
-   * Exactly these commands, one after the other over all clients, and again from the first one if
-   * more are asked: {@link RunPlan#withMaxOperations} ends it before.
+   * Makes the clients take their commands in order from one shared list, which repeats when it is
+   * exhausted. Use {@link RunPlan#withMaxOperations} to prevent repetition.
    *
-   * @throws IllegalArgumentException if there are none
+   * @throws IllegalArgumentException if the list is empty
    */
   public ServiceUnderTest<C, R, M> asking(List<C> sequence) {
     if (sequence.isEmpty()) {
-      throw new IllegalArgumentException("no commands to ask for");
+      throw new IllegalArgumentException("the list contains no commands");
     }
     List<C> copy = List.copyOf(sequence);
     return asking((random, serial) -> copy.get((int) ((serial - 1) % copy.size())));
   }
 
-  /** What a client asks without changing anything. */
+  /** Sets the generator of read-only queries. */
   public ServiceUnderTest<C, R, M> querying(Function<RandomGenerator, @Nullable C> query) {
     queries = query;
     return this;
   }
 
-  /** What must hold in each state on each node; throws if it does not, as assertions do. */
+  /** Sets an invariant for every state of every replica. It must throw to report a violation. */
   public ServiceUnderTest<C, R, M> holding(Consumer<? super M> condition) {
     invariant = condition;
     return this;
   }
 
-  /** A hash of the whole state, by which replicas are compared after each command. */
+  /**
+   * Sets the function that hashes the entire state, used to compare replicas after each command.
+   */
   public ServiceUnderTest<C, R, M> hashedBy(ToLongFunction<? super M> stateHash) {
     hash = stateHash;
     return this;
@@ -112,19 +119,21 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
     return this;
   }
 
-  /** What each answer must be, by a model: see {@link Application#model()}. */
+  /**
+   * Sets the sequential model against which replies are checked. See {@link Application#model()}.
+   */
   public ServiceUnderTest<C, R, M> explainedBy(Model<?, Request<C>, R> sequential) {
     model = sequential;
     return this;
   }
 
   /**
-   * The same by two functions, for a service whose state is one value.
+   * Checks replies against a sequential model whose state is a single value.
    *
-   * @param initial before the first command
-   * @param change the state behind a command
-   * @param answer to a query in a state, and to a command in the state behind it; replies are
-   *     compared by {@code equals}
+   * @param initial the state before the first command
+   * @param change computes the state after a command
+   * @param answer computes the expected reply from the state after the request; replies are
+   *     compared with {@code equals}
    */
   public <S> ServiceUnderTest<C, R, M> explainedBy(
       S initial,
@@ -134,7 +143,10 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
     return explainedBy(initial, change, behind);
   }
 
-  /** The same where a reply tells of the state before, as that of a compare-and-set does. */
+  /**
+   * Checks replies against a single-value model in which a reply may depend on the previous state,
+   * as in compare-and-set.
+   */
   public <S> ServiceUnderTest<C, R, M> explainedBy(
       S initial,
       BiFunction<? super S, ? super C, ? extends S> change,
@@ -143,19 +155,22 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   }
 
   /**
-   * The reply of a model.
+   * Computes the reply that a model expects.
    *
-   * @param <S> its state
-   * @param <C> the commands and queries
-   * @param <R> the replies
+   * @param <S> the model's state type
+   * @param <C> the command and query type
+   * @param <R> the reply type
    */
   @FunctionalInterface
   public interface Answer<S, C, R> {
-    /** To what was asked between those two states; of a query they are the same. */
+    /**
+     * Returns the expected reply, given the states before and after the request. For a query, both
+     * states are the same.
+     */
     R of(S before, S after, C asked);
   }
 
-  /** What must hold of answers and replicas when everything has come to rest. */
+  /** Sets a check of the client outcomes and replica states at the end of a run. */
   public ServiceUnderTest<C, R, M> endingWith(Consumer<? super RunEnd<C, R>> condition) {
     atEnd = condition;
     return this;

@@ -32,13 +32,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster for a test that tells a story: the test says what goes wrong and when, and nothing goes
- * wrong of itself. The nodes, the log and the client are those that ship; machines, disks, network
- * and clock are simulated. Time stands still between two calls, so a story of minutes takes
- * milliseconds, and the same story is the same each time.
+ * A simulated cluster for scripted tests, in which only the test injects faults. The nodes, log and
+ * client are production code; machines, disks, network and clocks are simulated. Virtual time
+ * advances only inside method calls, so a scenario is deterministic and minutes of it run in
+ * milliseconds. Not thread-safe.
  *
- * <p>All checks of the simulator hold at each step: two leaders in one term, a lost or doubled
- * command or a stale read fail the test, whatever the test itself compares.
+ * <p>The simulator checks its invariants at every step. Two leaders in one term, a lost or
+ * duplicated command, or a stale read fails the test regardless of its own assertions.
  *
  * <pre>{@code
  * SimulatedCluster cluster = SimulatedCluster.of(3);
@@ -64,44 +64,45 @@ public final class SimulatedCluster {
   }
 
   /**
-   * So many voters, which start when they have something to serve.
+   * Creates a cluster with seed 1. Its nodes start when {@code serve} is called.
    *
-   * @param nodes 1 to {@link RunPlan#MAX_NODES}
+   * @param nodes the number of voters, 1 to {@link RunPlan#MAX_NODES}
    */
   public static SimulatedCluster of(int nodes) {
     return of(nodes, 1);
   }
 
   /**
-   * The same with other delays, and so with other leaders: a story that holds does so for each
-   * seed.
+   * Creates a cluster with the given seed, which determines the delays and therefore the leaders. A
+   * correct test passes with every seed.
    */
   public static SimulatedCluster of(int nodes, long seed) {
     if (nodes < 1 || nodes > RunPlan.MAX_NODES) {
-      throw new IllegalArgumentException("1 to " + RunPlan.MAX_NODES + " nodes, not " + nodes);
+      throw new IllegalArgumentException(
+          "a cluster must have 1 to " + RunPlan.MAX_NODES + " nodes, not " + nodes);
     }
     return new SimulatedCluster(nodes, seed);
   }
 
   /**
-   * With so many more machines, on which nothing runs until they {@link #join}. Their names follow
-   * those of the voters.
+   * Adds spare machines, which stay idle until {@link #join} is called. They are numbered after the
+   * voters.
    *
-   * @throws IllegalStateException if the cluster serves something already
+   * @throws IllegalStateException if the cluster has already started
    */
   public SimulatedCluster withSpares(int count) {
     if (running != null) {
-      throw new IllegalStateException("spare machines come before serve(...)");
+      throw new IllegalStateException("call withSpares(...) before serve(...)");
     }
     settings = settings.withSpares(Collections.nCopies(count, NodeSettings.calm()));
     return this;
   }
 
   /**
-   * Starts all nodes, each with a state machine of its own, and a client.
+   * Starts one client and all nodes, each with its own state machine.
    *
-   * @param machine as in {@link ServiceUnderTest#of}
-   * @return the service, to be asked
+   * @param machine the state machine factory; see {@link ServiceUnderTest#of}
+   * @return a handle for sending requests
    */
   public <C, R> SimulatedService<C, R> serve(
       Supplier<? extends StateMachine<C, R>> machine, Codec<C> commands, Codec<R> replies) {
@@ -109,39 +110,40 @@ public final class SimulatedCluster {
   }
 
   /**
-   * The same with conditions that hold in each state, or with a model of the answers.
+   * Starts one client and all nodes with an application, which may supply invariants and a model of
+   * the replies.
    *
-   * @throws IllegalStateException if the cluster serves something already
+   * @throws IllegalStateException if the cluster has already started
    */
-  @SuppressWarnings("unchecked") // the cluster is made with it
+  @SuppressWarnings("unchecked") // The cluster is created with this application.
   public <C, R> SimulatedService<C, R> serve(Application<C, R> application) {
     if (running != null) {
-      throw new IllegalStateException("a cluster serves one thing; make another one");
+      throw new IllegalStateException("the cluster already runs a service; create another cluster");
     }
     Cluster cluster = new Cluster(simulation, settings, application);
-    cluster.history().limit(0); // the client asks for nothing of itself
+    cluster.history().limit(0); // Disable the client's random workload.
     running = cluster;
     cluster.start();
     return new SimulatedService<>(this, (ServiceRunContext<C, R>) cluster.service(), null);
   }
 
-  /** The names of all nodes, whether they run or not. */
+  /** Returns the IDs of all nodes, including stopped ones. */
   public List<NodeId> nodes() {
     return cluster().nodes().stream().map(node -> cluster().id(node.slot())).toList();
   }
 
   /**
-   * The node that leads and reaches a majority; if there is none, time passes until one is elected.
-   * Behind {@code isolate(leader())} it is therefore another one.
+   * Returns the leader that can reach a majority, advancing time until there is one. After {@code
+   * isolate(leader())}, it therefore returns a different node.
    *
-   * @throws AssertionError if there is none for a long time, for example without a majority
+   * @throws AssertionError if no leader is elected in time, for example because a majority is down
    */
   public NodeId leader() {
     await("have a leader", () -> leads(cluster().leaderSlot()));
     return cluster().id(cluster().leaderSlot());
   }
 
-  /** All members but the {@link #leader()}. */
+  /** Returns all members except the {@link #leader()}. */
   public List<NodeId> followers() {
     NodeId leader = leader();
     return nodes().stream()
@@ -149,16 +151,16 @@ public final class SimulatedCluster {
         .toList();
   }
 
-  /** The newest membership that is committed; time passes until the group is founded. */
+  /** Returns the latest committed membership, advancing time until the group has bootstrapped. */
   public Membership membership() {
     MemberIncarnations members = cluster().protocol().members();
-    await("found the group", () -> members.committed() != null);
+    await("bootstrap the group", () -> members.committed() != null);
     return Objects.requireNonNull(members.committed());
   }
 
   /**
-   * Gives that machine an empty disk and starts it there: it waits to be added. If it was a member,
-   * that member is lost.
+   * Starts a node on an empty disk, ready to be added to the group. Any replica that was on the
+   * machine is lost.
    */
   public void join(NodeId node) {
     int slot = cluster().slot(node);
@@ -166,14 +168,15 @@ public final class SimulatedCluster {
     cluster().restart(slot);
   }
 
-  /** Where that node listens. */
+  /** Returns the node's listen address. */
   public String address(NodeId node) {
     return Names.address(cluster().slot(node));
   }
 
   /**
-   * An operator asks the leader for these changes, and each next leader with the index that he has
-   * read, until he knows the outcome; a node has ten seconds to answer and to catch up.
+   * Requests a membership change and advances time until its outcome is known. The request is
+   * retried at each new leader with the same expected membership index. A node has ten seconds to
+   * respond and catch up.
    */
   public MembershipOutcome change(MemberChange... changes) {
     return outcome(begin(changes));
@@ -194,7 +197,7 @@ public final class SimulatedCluster {
     return Objects.requireNonNull(errand.outcome());
   }
 
-  /** Cuts a node off from all others and from the client. Its process goes on. */
+  /** Partitions a node from all other nodes and the client. Its process keeps running. */
   public void isolate(NodeId node) {
     strike(Fault.isolate(node));
   }
@@ -204,40 +207,40 @@ public final class SimulatedCluster {
     strike(Fault.crash(node));
   }
 
-  /** Starts a node; if it runs, it is killed before. */
+  /** Starts a node, killing it first if it is running. */
   public void restart(NodeId node) {
     int slot = cluster().slot(node);
     cluster().crash(slot);
     cluster().restart(slot);
   }
 
-  /** Lets that fault strike now. It lasts until {@link #heal()}. */
+  /** Injects a fault, which lasts until {@link #heal()}. */
   public void strike(Fault fault) {
     undone.add(fault.strike(cluster()));
   }
 
-  /** Ends everything that is wrong: paths are open again, and nodes that are down start. */
+  /** Undoes all injected faults: removes partitions and restarts crashed nodes. */
   public void heal() {
     List<Runnable> wrong = List.copyOf(undone);
     undone.clear();
     wrong.forEach(Runnable::run);
   }
 
-  /** Lets so much time pass. */
+  /** Advances virtual time by the given duration. */
   public void letPass(Duration time) {
     simulation.run(time);
   }
 
   /**
-   * Lets time pass until all calls have ended, and all nodes that the leader reaches follow it,
-   * have applied the same and hold it on their disks. Then tests the service's snapshots, if it has
-   * any, with the requests made so far.
+   * Advances time until all calls have completed and every node that the leader can reach follows
+   * it and has persisted and applied all committed entries. Then tests the service's snapshots, if
+   * it supports them, with the requests made so far.
    *
-   * @throws AssertionError if that takes too long, or a snapshot does not restore the state
+   * @throws AssertionError if settling times out, or a snapshot does not restore the state
    */
   public void settle() {
     leader();
-    await("come to rest", this::isAtRest);
+    await("settle", this::isAtRest);
     for (SimulatedNode node : cluster().nodes()) {
       if (mustFollow(node.slot())) {
         node.requireWhole();
@@ -274,18 +277,18 @@ public final class SimulatedCluster {
 
   Cluster cluster() {
     if (running == null) {
-      throw new IllegalStateException("the cluster does not run yet: say serve(...)");
+      throw new IllegalStateException("the cluster has not started: call serve(...)");
     }
     return running;
   }
 
-  /** Lets time pass until that holds; fails if it does not within the simulator's own bound. */
+  /** Advances time until the condition holds. Fails if the liveness bound expires first. */
   void await(String what, BooleanSupplier condition) {
     LivenessBound bound = LivenessBound.of(cluster(), settings);
     long limit = simulation.now() + bound.nanos();
     while (!condition.getAsBoolean()) {
       if (!simulation.stepBefore(limit)) {
-        throw simulation.failure("LIVENESS", "does not " + what + " within " + bound);
+        throw simulation.failure("LIVENESS", "the cluster does not " + what + " within " + bound);
       }
     }
   }
@@ -315,7 +318,7 @@ public final class SimulatedCluster {
         && cluster().nodes().stream().allMatch(node -> !mustFollow(node.slot()) || follows(node));
   }
 
-  /** Whether it knows its leader and has all that was committed. */
+  /** Returns whether the node knows the current leader and has all committed entries. */
   private boolean follows(SimulatedNode machine) {
     RaftNode<?, ?> node = machine.node();
     return node != null

@@ -37,26 +37,31 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One seed from beginning to end: a cluster drawn by it, clients and faults for a while, then
- * everything is healed and must come to rest in the same state, within a bound that the seed's own
- * settings give.
+ * Runs one randomized simulation. The seed determines the cluster settings, workload and faults.
+ * After the fault phase, the cluster is healed and its replicas must converge within a time bound
+ * derived from the settings.
+ *
+ * <p>An application's own conditions are reported as the checks {@code MODEL} (replies), {@code
+ * INVARIANT} (states) and {@code END} (final state).
+ *
+ * <p>Runs on the calling thread. Not thread-safe.
  */
 public final class SimulatedRun {
   private static final long SECOND = 1_000_000_000L;
 
-  /** So many calls that are asked behind the healing must be answered. */
+  /** The number of new calls that must succeed after the cluster is healed. */
   private static final int FRESH_CALLS = 3;
 
-  /** So often an operator asks for a transfer when everything is healed. */
+  /** The maximum number of attempts at the final leadership transfer. */
   private static final int TRANSFERS = 5;
 
-  /** On so many seeds one history of the clients is searched without a look into the nodes. */
+  /** One seed in this many also runs a black-box linearizability check on the client history. */
   private static final int ONE_IN = 10;
 
-  /** Of an application of which nothing is known: the default of a node. */
+  /** The command size limit for a user's application; equal to a node's default. */
   private static final int ANY_COMMAND_BYTES = 4 << 20;
 
-  /** Mostly what people run, and now and then each other size. */
+  /** The cluster sizes to choose from, weighted towards those common in production. */
   private static final int[] SIZES = {1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5, 5, 5, 6, 7, 7};
 
   private final RunPlan plan;
@@ -66,29 +71,29 @@ public final class SimulatedRun {
   private final Nemesis nemesis;
   private final ClusterSettings settings;
 
-  /** The slots of the nodes that stay broken. */
+  /** The slots of the nodes that are deliberately left unhealed. */
   private final List<Integer> broken = new ArrayList<>();
 
   /**
-   * The run of that plan.
+   * Creates a run with the testkit's built-in ledger service.
    *
-   * @param observer looks on; {@link RunObserver#NONE} if nobody does
+   * @param observer receives the run's events; {@link RunObserver#NONE} to ignore them
    */
   public SimulatedRun(RunPlan plan, RunObserver observer) {
     this(plan, observer, new Ledger(), null);
   }
 
   /**
-   * The run of that plan over an application of one's own.
+   * Creates a run with a user-supplied service.
    *
-   * @param observer looks on; {@link RunObserver#NONE} if nobody does
-   * @param application what runs over the cluster
+   * @param observer receives the run's events; {@link RunObserver#NONE} to ignore them
+   * @param application the service to test
    */
   public SimulatedRun(RunPlan plan, RunObserver observer, Application<?, ?> application) {
     this(plan, observer, application, null);
   }
 
-  /** The same with a written trace, to debug the simulator itself. */
+  /** Creates a run that writes a text trace, for debugging the simulator. */
   SimulatedRun(RunPlan plan, RunObserver observer, @Nullable Appendable text) {
     this(plan, observer, new Ledger(), text);
   }
@@ -115,7 +120,10 @@ public final class SimulatedRun {
     cluster.operators().checks().knowsAllWishes();
   }
 
-  /** Of all replies and states so far: equal in two runs of a plan, if the plan alone decides. */
+  /**
+   * Returns a hash of all replies and states so far. Two runs of a plan have the same hash if the
+   * service is deterministic.
+   */
   public long appliedHash() {
     return cluster.ghost().appliedHash();
   }
@@ -132,7 +140,7 @@ public final class SimulatedRun {
     return nemesis;
   }
 
-  /** The members that were healed. */
+  /** Returns the slots of the members that are healed and have undamaged disks. */
   List<Integer> core() {
     ProtocolChecks protocol = cluster.protocol();
     return IntStream.range(0, cluster.size())
@@ -146,9 +154,9 @@ public final class SimulatedRun {
   }
 
   /**
-   * Runs it, once.
+   * Runs the simulation. Call this method only once.
    *
-   * @return what became of it; what a check has seen stands there and is not thrown
+   * @return the report; a failed check is recorded there instead of being thrown
    */
   public RunReport run() {
     SimulationFailure failure = null;
@@ -165,13 +173,13 @@ public final class SimulatedRun {
   }
 
   /**
-   * Runs it.
+   * Runs the simulation.
    *
-   * @throws SimulationFailure if a check has seen what must not be
+   * @throws SimulationFailure if a check fails
    */
   void play() {
     Duration length = length();
-    nemesis.begin(length); // the late starters are known before any node starts
+    nemesis.begin(length); // Register delayed starts before any node starts.
     simulation.run(cluster::start);
     simulation.run(length);
     nemesis.stop();
@@ -188,9 +196,9 @@ public final class SimulatedRun {
     new IdleResourceChecks(simulation, cluster).check(core());
   }
 
-  /** Everything has come to rest: what must hold then, by the application's own word. */
+  /** Runs the application's final check on the settled cluster. */
   private <C, R> void checkEnd(Application<C, R> application) {
-    @SuppressWarnings("unchecked") // the cluster was made with it
+    @SuppressWarnings("unchecked") // The cluster was created with this application.
     ServiceRunContext<C, R> service = (ServiceRunContext<C, R>) cluster.service();
     RunEnd<C, R> end = new RunEnd<>(service.calls(), service.replicas(core()), nemesis.schedule());
     try {
@@ -207,15 +215,15 @@ public final class SimulatedRun {
         : Duration.ofNanos(simulation.random("length").nextLong(10, 40) * SECOND);
   }
 
-  /** Everything, or half of the time a core with a quorum; what else is broken stays so. */
+  /** Heals all nodes or, half of the time when that is safe, only a subset that forms a quorum. */
   private void heal(Prng random) {
     List<Integer> whole = core();
-    // before the founding is complete all are needed: then a core of others is no quorum
+    // Bootstrap needs every initial member; a quorum is not enough.
     boolean founded = cluster.protocol().foundings().isComplete();
-    // a node without a whole snapshot needs a leader that has one
+    // A node without an intact snapshot needs a leader that has one.
     boolean haveSnapshots =
         whole.stream().allMatch(slot -> cluster.node(slot).disk().counts().rotten == 0);
-    boolean alone = cluster.neighbour() == null; // the neighbours' founding is not known here
+    boolean alone = cluster.neighbour() == null; // A second group may still be bootstrapping.
     boolean allAreNeeded =
         !cluster.operators().areDone()
             || !founded
@@ -234,7 +242,7 @@ public final class SimulatedRun {
     cluster.heal(slot -> !broken.contains(slot), random);
   }
 
-  /** Those of the core without each of which it has a quorum. */
+  /** Returns the healthy members that could each fail without the loss of a quorum. */
   private List<Integer> dispensable() {
     List<Integer> core = core();
     return core.stream()
@@ -267,19 +275,22 @@ public final class SimulatedRun {
         settings.clients().size());
   }
 
-  /** What was healed serves again, then calls end and nodes catch up, each within the bound. */
+  /**
+   * Checks that the healed cluster serves requests, completes all calls and catches up, each within
+   * the liveness bound.
+   */
   private void settle() {
     ServiceRunContext<?, ?> neighbour = cluster.neighbour();
     serveAgain(cluster.history(), "serve");
     if (neighbour != null) {
-      serveAgain(neighbour.history(), "serve beside it");
+      serveAgain(neighbour.history(), "serve the second group");
     }
-    await("end its changes", this::changesAreOver);
+    await("finish its membership changes", this::changesAreOver);
     cluster.history().end();
     if (neighbour != null) {
       neighbour.history().end();
     }
-    await("rest", () -> isAtRest() && neighbourIsAtRest());
+    await("settle", () -> isAtRest() && neighbourIsAtRest());
     if (broken.isEmpty() && cluster.operators().haveWorked()) {
       changeAtRest();
     }
@@ -287,12 +298,15 @@ public final class SimulatedRun {
       transferAtRest(simulation.random("last transfer"));
     }
     await(
-        "yield to whom it prefers",
+        "transfer leadership to the preferred node",
         () -> !cluster.operators().transfers().leaderWouldYieldTo(core()) && isAtRest());
     core().forEach(slot -> cluster.node(slot).requireWhole());
   }
 
-  /** In one run of four: whatever was begun and given up before, each voter can take over. */
+  /**
+   * In one run in four, checks that a random voter can take over leadership despite any earlier
+   * aborted transfers.
+   */
   private void transferAtRest(Prng random) {
     Membership members = cluster.protocol().members().committed();
     if (members == null || random.nextInt(4) > 0) {
@@ -300,12 +314,12 @@ public final class SimulatedRun {
     }
     List<Integer> voters =
         ReferenceQuorum.incoming(members).stream()
-            .filter(cluster.protocol().foundings()::isThere) // its machine may be a learner by now
+            .filter(cluster.protocol().foundings()::isThere) // The machine may now host a learner.
             .map(voter -> cluster.slot(voter.id()))
             .filter(core()::contains)
             .toList();
     int successor = voters.get(random.nextInt(voters.size()));
-    // messages that were on their way for long may spoil an attempt
+    // Long-delayed messages can make an attempt fail.
     for (int attempt = 0; attempt < TRANSFERS && cluster.leaderSlot() != successor; attempt++) {
       LeadershipTransferOperator.Transfer asked =
           cluster.operators().transfers().ask(cluster.leaderSlot(), cluster.id(successor));
@@ -316,14 +330,18 @@ public final class SimulatedRun {
     }
     if (cluster.leaderSlot() != successor) {
       throw simulation.failure(
-          "LIVENESS", cluster.id(successor) + " does not lead after " + TRANSFERS + " transfers");
+          "LIVENESS",
+          cluster.id(successor) + " is not the leader after " + TRANSFERS + " transfer attempts");
     }
     await(
-        "rest behind a transfer",
+        "settle after a leadership transfer",
         () -> cluster.protocol().committedTerm() == simulation.marks().newestTerm && isAtRest());
   }
 
-  /** A leader that has gone by one of them has its successor, too. */
+  /**
+   * Returns whether all membership changes have finished and any leader that they removed or
+   * demoted has a successor.
+   */
   private boolean changesAreOver() {
     Membership now = cluster.protocol().members().committed();
     int leader = cluster.leaderSlot();
@@ -335,17 +353,20 @@ public final class SimulatedRun {
     return !cluster.operators().haveWorked() || (cluster.operators().rest() && leads);
   }
 
-  /** Whatever was begun and given up before, the next wish is done, and needs nobody's write. */
+  /**
+   * Checks that a new membership change succeeds without client writes, despite any earlier aborted
+   * changes.
+   */
   private void changeAtRest() {
     OperatorRequest errand = cluster.operators().askAnything(simulation.random("last wish"));
     if (errand == null) {
       return;
     }
-    await("do " + errand.wish(), errand::isEnded);
+    await("complete " + errand.wish(), errand::isEnded);
     if (!(errand.outcome() instanceof MembershipOutcome.Done)) {
-      throw simulation.failure("LIVENESS", errand.wish() + " ends with " + errand.outcome());
+      throw simulation.failure("LIVENESS", errand.wish() + " failed with " + errand.outcome());
     }
-    await("rest behind " + errand.wish(), () -> changesAreOver() && isAtRest());
+    await("settle after " + errand.wish(), () -> changesAreOver() && isAtRest());
   }
 
   private void serveAgain(CheckedCallHistory<?, ?> history, String what) {

@@ -23,14 +23,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service of a {@link SimulatedCluster}, as a client sees it: the client that ships looks for
- * the leader and asks again by itself. {@link #at} asks one node instead, which does neither.
+ * Sends requests to the service in a {@link SimulatedCluster}. Requests go through the production
+ * client, which finds the leader and retries. Use {@link #at} to call one node directly instead.
+ * Not thread-safe.
  *
- * @param <C> the commands and queries
- * @param <R> the replies
+ * @param <C> the command and query type
+ * @param <R> the reply type
  */
 public final class SimulatedService<C, R> {
-  /** One way to ask: a living process, and its calls for commands and for queries. */
+  /** A running client or node, with the functions that submit commands and queries to it. */
   private record Way<C, R>(
       int slot,
       Life life,
@@ -49,54 +50,57 @@ public final class SimulatedService<C, R> {
     this.asked = asked;
   }
 
-  /** The same service, asked at that node only, as by code that runs beside it. */
+  /** Returns a handle that calls the given node directly, as code in the node's process would. */
   public SimulatedService<C, R> at(NodeId node) {
     return new SimulatedService<>(cluster, service, node);
   }
 
   /**
-   * Writes, and waits until that is committed.
+   * Submits a command and advances time until it commits.
    *
    * @return the state machine's reply
-   * @throws AssertionError if it was refused, or nobody knows whether it took effect
+   * @throws AssertionError if the command is rejected or its outcome is unknown
    */
   public R write(C command) {
     return reply("write " + command, tryToWrite(command));
   }
 
   /**
-   * Reads the newest state: everything that was acknowledged before is in it.
+   * Performs a linearizable read, which reflects all previously acknowledged writes.
    *
    * @return the state machine's reply
-   * @throws AssertionError if nobody answers
+   * @throws AssertionError if the read fails
    */
   public R read(C query) {
     return reply("read " + query, tryToRead(query));
   }
 
-  /** Writes, and waits for the outcome, whichever it is. */
+  /** Submits a command, advances time until it completes, and returns the outcome. */
   public Outcome<R> tryToWrite(C command) {
     return outcome(submit(command));
   }
 
-  /** Reads, and waits for the outcome, whichever it is. */
+  /** Starts a linearizable read, advances time until it completes, and returns the outcome. */
   public Outcome<R> tryToRead(C query) {
     return tryToRead(query, ReadMode.linearizable());
   }
 
-  /** The same in that mode. */
+  /** Starts a read in the given mode, advances time until it completes, and returns the outcome. */
   public Outcome<R> tryToRead(C query, ReadMode mode) {
     return outcome(ask(new Request<>(query, true), mode));
   }
 
-  /** Begins to write and does not wait; the call goes on while time passes in the cluster. */
+  /**
+   * Submits a command without waiting. The call makes progress whenever the cluster's time
+   * advances.
+   */
   public CompletableFuture<Outcome<R>> submit(C command) {
     return ask(new Request<>(command, false), ReadMode.linearizable());
   }
 
   /**
-   * The reply of each node's own copy of the state, for all nodes that run. It may be old: {@link
-   * SimulatedCluster#settle()} comes before a comparison.
+   * Queries the local state machine of every running node. The replies may be stale, so call {@link
+   * SimulatedCluster#settle()} before comparing them.
    */
   public List<R> copies(C query) {
     List<Integer> up = new ArrayList<>();
@@ -112,7 +116,7 @@ public final class SimulatedService<C, R> {
     try {
       return copy.query(query);
     } catch (Exception e) {
-      throw new IllegalStateException("a copy does not answer " + query, e);
+      throw new IllegalStateException("a replica failed to answer " + query, e);
     }
   }
 
@@ -156,25 +160,25 @@ public final class SimulatedService<C, R> {
     return told;
   }
 
-  @SuppressWarnings("unchecked") // the cluster was made with this service
+  @SuppressWarnings("unchecked") // The cluster was created with this service.
   private Way<C, R> client() {
     SimulatedClient<C, R> machine = (SimulatedClient<C, R>) cluster.cluster().clients().get(0);
     RaftClient<C, R> client = machine.client();
     Life life = machine.life();
     if (client == null || life == null || life.isDead()) {
-      throw new IllegalStateException("the client does not run");
+      throw new IllegalStateException("the client is not running");
     }
     long timeout = ClientSettings.LONGEST_CALL_NANOS;
     return new Way<>(machine.slot(), life, timeout, client::submit, client::query);
   }
 
-  @SuppressWarnings("unchecked") // the cluster was made with this service
+  @SuppressWarnings("unchecked") // The cluster was created with this service.
   private Way<C, R> node(NodeId id) {
     SimulatedNode machine = cluster.cluster().node(cluster.cluster().slot(id));
     RaftNode<C, R> node = (RaftNode<C, R>) machine.node();
     Life life = machine.life();
     if (node == null || life == null) {
-      throw new IllegalStateException(id + " does not run");
+      throw new IllegalStateException(id + " is not running");
     }
     long timeout = ServedGroup.PROPOSAL_TIMEOUT.toNanos();
     return new Way<>(machine.slot(), life, timeout, node::propose, node::read);

@@ -1,10 +1,12 @@
 /**
- * The simulator: shipped nodes, log and client on one thread, over a simulated disk, network and
- * clock; one seed decides a run (docs/development.md). Here stands what an embedder calls, and
- * above it only {@code junit}, {@code jqwik}, {@code campaign} and {@code picture}; the rooms below
- * are, from the lowest: {@code simulation}, {@code disk}, {@code network}, {@code service}, {@code
- * checks}, {@code cluster} and {@code faults}. Everything runs on the thread that called. Begin
- * with {@code SimulatedRun}, or with {@code SimulatedCluster} to say yourself what goes wrong.
+ * Entry points of the deterministic simulator, which runs the production node, log and client on a
+ * simulated disk, network and clock. A seed determines each run, and everything executes on the
+ * calling thread (docs/development.md). Use {@code SimulatedRun} for random faults or {@code
+ * SimulatedCluster} for scripted ones.
+ *
+ * <p>This package builds on these layers, lowest first: {@code simulation}, {@code disk}, {@code
+ * network}, {@code service}, {@code checks}, {@code cluster} and {@code faults}. Only {@code
+ * junit}, {@code jqwik}, {@code campaign} and {@code picture} depend on it.
  */
 @NullMarked
 package io.bowline.raft.testkit;

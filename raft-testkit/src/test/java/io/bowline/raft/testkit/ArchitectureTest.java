@@ -17,12 +17,16 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the library may touch of the world: by {@code NodeEnvironment}, {@code ClientEnvironment},
- * {@code Disk} and the transports only, so that the simulator runs what ships; and nothing whose
- * answer differs from run to run (docs/development.md, "Determinism"). Read from the bytecode.
+ * Checks in the bytecode that the library can be simulated deterministically. It must reach clocks,
+ * threads and I/O only through {@code NodeEnvironment}, {@code ClientEnvironment}, {@code Disk} and
+ * the transports, and use no API whose result varies between runs (docs/development.md,
+ * "Determinism").
  */
 class ArchitectureTest {
-  /** The default environments and the real disk, which the simulator replaces, and the zlib. */
+  /**
+   * Exempt classes: the zlib wrapper, and the real environments and disk that the simulator
+   * replaces.
+   */
   private static final List<String> DOORS =
       List.of(
           "io.bowline.raft.disk.FileDisk",
@@ -47,7 +51,7 @@ class ArchitectureTest {
           .importPackages("io.bowline.raft")
           .that(not(describe("the testkit", c -> c.getPackageName().contains(".testkit"))));
 
-  /** Methods that nobody may call, as {@code Class.method}. */
+  /** Forbidden methods, written as {@code Class.method}. */
   private static final Set<String> CALLS =
       Set.of(
           "java.lang.System.nanoTime",
@@ -73,7 +77,7 @@ class ArchitectureTest {
           "java.util.concurrent.CompletableFuture.completeOnTimeout",
           "java.util.concurrent.CompletableFuture.delayedExecutor");
 
-  /** Classes that nobody may use at all. */
+  /** Classes that the library must not depend on. */
   private static final List<String> CLASSES =
       List.of(
           "java.lang.ProcessHandle",
@@ -103,7 +107,7 @@ class ArchitectureTest {
           "java.util.zip.Deflater");
 
   private static DescribedPredicate<JavaClass> insideTheDoors() {
-    return describe("not a door to the world", c -> !isDoor(c));
+    return describe("are not platform adapters", c -> !isDoor(c));
   }
 
   private static boolean isDoor(JavaClass c) {
@@ -173,7 +177,10 @@ class ArchitectureTest {
         .check(LIBRARY);
   }
 
-  /** Their order comes from identity hashes, from a salt of the JVM or from threads. */
+  /**
+   * The iteration order of these collections can depend on identity hashes, a per-JVM salt or
+   * thread timing.
+   */
   @Test
   void nothingIteratesInAnOrderThatDiffersFromRunToRun() {
     Set<String> unordered =
@@ -197,7 +204,7 @@ class ArchitectureTest {
         .check(LIBRARY);
   }
 
-  /** The text of a number must not depend on where the machine stands. */
+  /** Formatted text must not depend on the machine's locale. */
   @Test
   void nothingIsFormattedForTheLocalLocale() {
     noClasses()

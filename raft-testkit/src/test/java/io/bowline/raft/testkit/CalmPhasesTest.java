@@ -13,11 +13,13 @@ import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** In calm nothing strikes, and what struck before is undone; a schedule replays it. */
+/** Tests that a fault-free phase undoes active faults and defers new ones. */
 class CalmPhasesTest {
   private static final Duration LENGTH = Duration.ofSeconds(20);
 
-  /** What a run was when it was told of a phase. */
+  /**
+   * Records when each phase begins and ends, and whether the cluster was healthy at those times.
+   */
   private static final class Told implements FaultFreeListener {
     private final List<Long> begun = new ArrayList<>();
     private final List<Long> ended = new ArrayList<>();

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Shipped nodes, log and clients, a fixed range of seeds: what is checked at each event stands in
- * docs/development.md.
+ * Simulates the production node, log and client over fixed seed ranges. See docs/development.md for
+ * the checked invariants.
  */
 class CampaignSimTest {
   private final Seeds seeds = new Seeds(CampaignSimTest.class);
@@ -50,8 +50,12 @@ class CampaignSimTest {
   void threeNodesKeepTheirPromises() {
     seeds.run(0x1000, 60, 3, this::count);
 
-    assumeThat(System.getProperty("seed")).as("one seed covers little").isNull();
-    assumeThat(System.getProperty("seeds")).as("few seeds cover little").isNull();
+    assumeThat(System.getProperty("seed"))
+        .as("coverage is not checked when -Dseed is set")
+        .isNull();
+    assumeThat(System.getProperty("seeds"))
+        .as("coverage is not checked when -Dseeds is set")
+        .isNull();
     assertThat(struck.keySet())
         .contains(
             "Bridge",

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A seed has one hash, whatever runs it: another JVM, another JDK, another collector, no compiler,
- * identity hashes that are all alike (docs/development.md, "Determinism").
+ * Tests that a seed gives the same trace hash across JVM processes, JDK versions and garbage
+ * collectors, without the JIT, and with constant identity hashes (docs/development.md,
+ * "Determinism").
  */
 @Tag("slow")
 class DeterminismTest {
@@ -56,21 +57,23 @@ class DeterminismTest {
     return Path.of(System.getProperty("java.home"));
   }
 
-  /** Whatever this test sees: as a module it stands on both paths. */
+  /** Combines this JVM's class path and module path for the child process. */
   private static String classPath() {
     String modules = System.getProperty("jdk.module.path");
     String classes = System.getProperty("java.class.path");
     return modules == null ? classes : classes + File.pathSeparator + modules;
   }
 
-  /** Another JDK that is installed beside this one, or the one that the property names. */
+  /**
+   * Returns the JDK set by {@code bowline.otherJava}, or another version installed next to the
+   * current one.
+   */
   private static Path otherJava() throws IOException {
     String given = System.getProperty("bowline.otherJava");
     Path beside = thisJava().toRealPath().resolveSibling("");
     Optional<Path> other = given == null ? newestBeside(beside) : Optional.of(Path.of(given));
     assumeTrue(
-        other.isPresent(),
-        "there is no second JDK in " + beside + "; -Dbowline.otherJava=DIR names another");
+        other.isPresent(), "no second JDK found in " + beside + "; set -Dbowline.otherJava=DIR");
     return other.orElseThrow();
   }
 
@@ -112,7 +115,7 @@ class DeterminismTest {
     assertThat(elsewhere(thisJava(), 4, "-Xint")).isEqualTo(expected.subList(0, 4));
   }
 
-  /** What a campaign runs over is the log that ships: nothing that keeps entries in memory only. */
+  /** Simulations must exercise the production log rather than an in-memory substitute. */
   @Test
   void noStorageInMemoryIsLoaded() throws Exception {
     List<String> loaded = new ArrayList<>();

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.StateMachine;
 
-/** Words in the order in which they were written; each reply is the whole diary. */
+/** A test state machine that appends each command to a text and replies with the entire text. */
 final class Diary implements StateMachine<String, String> {
   private String words = "";
 

@@ -3,13 +3,11 @@ package io.bowline.raft.testkit;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import java.util.Locale;
 
-/**
- * Runs seeds in a JVM of its own and prints their hashes: what {@link DeterminismTest} compares.
- */
+/** The child process of {@link DeterminismTest}. Runs seeds and prints their trace hashes. */
 final class Hashes {
   private Hashes() {}
 
-  /** Prints a line for each seed from the first argument on, as many as the second says. */
+  /** Prints one line per seed. The arguments are the first seed and the number of seeds. */
   public static void main(String[] args) {
     long first = Long.decode(args[0]);
     for (long seed = first; seed < first + Long.parseLong(args[1]); seed++) {

@@ -12,14 +12,16 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
-/** A test class that was run inside a test, to see what its readers would see. */
+/** Runs a test class from within a test and records the names and failures that JUnit reports. */
 public final class Launched implements TestExecutionListener {
   private final List<String> names = new ArrayList<>();
   private final Map<String, Throwable> failures = new LinkedHashMap<>();
 
   private Launched() {}
 
-  /** The testkit is a module, and what runs tests is none that it requires. */
+  /**
+   * Gives the testkit module access to the JUnit Platform, which its descriptor does not require.
+   */
   private static void readThePlatform() {
     try {
       for (String name :
@@ -29,7 +31,7 @@ public final class Launched implements TestExecutionListener {
         Module unused = Launched.class.getModule().addReads(Class.forName(name).getModule());
       }
     } catch (ClassNotFoundException e) {
-      throw new LinkageError("who runs this, if not the platform?", e);
+      throw new LinkageError("the JUnit Platform launcher is missing", e);
     }
   }
 
@@ -59,12 +61,12 @@ public final class Launched implements TestExecutionListener {
     return names;
   }
 
-  /** The display names of those that failed. */
+  /** Returns the display names of the failed tests. */
   public List<String> failed() {
     return List.copyOf(failures.keySet());
   }
 
-  /** What the only failure says. */
+  /** Returns the failure message, asserting that there was exactly one failure. */
   public String message() {
     if (failures.size() != 1) {
       throw new AssertionError("failures: " + failures);

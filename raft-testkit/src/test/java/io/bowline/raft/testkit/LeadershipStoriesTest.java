@@ -28,7 +28,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How leaders go, and why they stay. The election timeout is one second. */
+/**
+ * Scripted tests of failover, leadership transfer and leader stability. The election timeout is one
+ * second.
+ */
 class LeadershipStoriesTest {
   private static final Duration T = Duration.ofSeconds(1);
 
@@ -178,7 +181,7 @@ class LeadershipStoriesTest {
     NodeId follower = cluster.followers().get(0);
 
     for (int round = 1; round <= 10; round++) {
-      network().breakBetween(slot(leader), slot(follower)); // a hint, and a false one
+      network().breakBetween(slot(leader), slot(follower)); // Falsely suggests a leader exit.
       cluster.strike(
           round % 2 == 0 ? Fault.isolate(follower) : new NetworkFault.HalfOpen(leader, follower));
       cluster.letPass(T.multipliedBy(round).dividedBy(4));
@@ -190,7 +193,7 @@ class LeadershipStoriesTest {
     assertThat(term()).isEqualTo(term);
   }
 
-  /** dragonboat#223. */
+  /** Covers the bug reported in dragonboat#223. */
   @Test
   void aSuccessorAsksForNoPreVotesAndIsElectedByThoseWhoHearTheLeader() {
     NodeId successor = cluster.followers().get(0);
@@ -236,7 +239,7 @@ class LeadershipStoriesTest {
     assertThat(term()).isEqualTo(term);
   }
 
-  /** RATIS-1770. */
+  /** Covers the bug reported in Apache Ratis as RATIS-1770. */
   @Test
   void prioritiesSettleAndEqualOnesDoNotFlap() {
     List<NodeId> preferred = cluster.followers();

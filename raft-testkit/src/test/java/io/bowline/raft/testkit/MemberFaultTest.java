@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The storms of the membership come as far as they are meant to. */
+/**
+ * Tests that the multi-step membership faults reach the states that they are designed to produce.
+ */
 class MemberFaultTest {
   private final SimulatedCluster cluster = SimulatedCluster.of(3).withSpares(1);
 

@@ -44,8 +44,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What went wrong elsewhere when members changed (docs/development.md), each as a story. All checks
- * of the simulator hold at each step, beside what a story itself compares.
+ * Scripted tests for membership bugs found in other Raft implementations (docs/development.md). The
+ * simulator also checks its invariants at every step.
  */
 class MembershipStoriesTest {
   private static final NodeId N1 = NodeId.of("n1");
@@ -98,7 +98,10 @@ class MembershipStoriesTest {
     return cluster.cluster().simulation().marks().newestTerm;
   }
 
-  /** Lets time pass until so many more memberships were appended; the last is not committed. */
+  /**
+   * Advances time until {@code count} more membership entries are appended. The last is not yet
+   * committed.
+   */
   private void untilAppended(int count) {
     List<MembershipAt> seen = new ArrayList<>();
     cluster.cluster().protocol().members().watch(seen::add);
@@ -109,7 +112,7 @@ class MembershipStoriesTest {
     RaftNode<?, ?> node = Objects.requireNonNull(machine(id).node());
     List<CompletableFuture<NodeStatus>> asked = new ArrayList<>();
     cluster.cluster().simulation().run(() -> asked.add(node.status()));
-    cluster.await("tell its status", asked.get(0)::isDone);
+    cluster.await("report the node's status", asked.get(0)::isDone);
     return asked.get(0).join();
   }
 

@@ -35,12 +35,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The two checks of histories, by index and without, cross-checked: what clients of good runs saw
- * is accepted by both, and spoilt by hand it is rejected by both.
+ * Cross-checks the two linearizability checkers: the one based on log indexes and the black-box
+ * search. Both must accept histories from correct runs and reject mutated ones.
  */
 @Tag("slow")
 class MutatedHistoriesSimTest {
-  /** What one client saw, and where it stands in the log. */
+  /** A completed client call and its log index. */
   private record Seen(
       int slot,
       Request<LedgerOp> request,
@@ -61,10 +61,10 @@ class MutatedHistoriesSimTest {
     }
   }
 
-  /** Shorter runs have nothing to spoil. */
+  /** Shorter histories offer too few calls to mutate. */
   private static final int FEW = 60;
 
-  /** Enough to decide (giving up is a failure), and too little to make each bad part small. */
+  /** Large enough to reach a verdict, but too small to spend time minimizing counterexamples. */
   private static final Budget VERDICTS_ONLY = new Budget(20_000, 64L << 20);
 
   private final Map<String, Integer> spoilt = new TreeMap<>();
@@ -76,34 +76,36 @@ class MutatedHistoriesSimTest {
     for (long seed = 0x700; rejected < 500; seed++) {
       List<Seen> good = goodRun(seed);
       if (good.size() < FEW) {
-        continue; // a command without an answer came early
+        continue; // An unanswered command cut the history short.
       }
       assertThat(isAcceptedByIndex(good, good)).as("seed %x", seed).isTrue();
       assertThat(isAcceptedWithout(good)).as("seed %x", seed).isTrue();
       for (int i = 0; i < 25; i++) {
         List<Seen> bad = spoil(good, random);
         if (bad.isEmpty()) {
-          continue; // this run has nothing of the kind
+          continue; // The chosen mutation fits no call in this history.
         }
         assertThat(isAcceptedByIndex(good, bad))
             .as("seed %x, %s, by index", seed, spoilt)
             .isFalse();
-        assertThat(isAcceptedWithout(bad)).as("seed %x, %s, without", seed, spoilt).isFalse();
+        assertThat(isAcceptedWithout(bad))
+            .as("seed %x, %s, black-box search", seed, spoilt)
+            .isFalse();
         rejected++;
       }
     }
-    System.out.println("spoilt histories rejected by both checks: " + spoilt);
+    System.out.println("mutated histories rejected by both checkers: " + spoilt);
     assertThat(spoilt.values()).hasSize(5).allMatch(count -> count >= 40);
   }
 
-  /** Calm, so that each call has an answer and the whole log is known from the answers. */
+  /** Runs without faults, so that the log can be reconstructed from the replies. */
   private static List<Seen> goodRun(long seed) {
     RunPlan plan =
         RunPlan.of(seed)
             .withNodes(3)
             .withClients(4)
             .withSchedule(FaultSchedule.none())
-            .withLength(Duration.ofSeconds(10)); // the first answers are taken only
+            .withLength(Duration.ofSeconds(10)); // Only the first replies are used.
     SimulatedRun run = new SimulatedRun(plan, RunObserver.NONE);
     run.play();
     List<Seen> seen = new ArrayList<>();
@@ -119,7 +121,10 @@ class MutatedHistoriesSimTest {
     return explained(seen);
   }
 
-  /** Up to an answer that a command without an answer explains, and not too much of it. */
+  /**
+   * Returns up to 150 calls in log order, stopping at the first reply that depends on an unanswered
+   * command.
+   */
   private static List<Seen> explained(List<Seen> seen) {
     seen.sort(Comparator.comparingLong(Seen::index).thenComparing(each -> each.request().query()));
     Map<Integer, LedgerAnswer> states = new TreeMap<>();
@@ -139,7 +144,7 @@ class MutatedHistoriesSimTest {
   private List<Seen> spoil(List<Seen> good, Prng random) {
     String[] kinds = {"doubled", "exchanged", "lost", "out of time", "stale"};
     String kind = kinds[random.nextInt(kinds.length)];
-    for (int tries = 0; tries < 20; tries++) { // not each operation can be spoilt so
+    for (int tries = 0; tries < 20; tries++) { // A mutation does not fit every call.
       List<Seen> bad = new ArrayList<>(good);
       int at = random.nextInt(bad.size());
       if (spoil(kind, bad, at)) {
@@ -161,7 +166,7 @@ class MutatedHistoriesSimTest {
     };
   }
 
-  /** Answered as if it had been applied twice. */
+  /** Changes a reply as if its command had been applied twice. */
   private static boolean doubled(List<Seen> bad, int at, Seen one) {
     if (!one.request().query()) {
       bad.set(at, one.replying(one.reply().after(one.request().value()), one.index()));
@@ -169,7 +174,7 @@ class MutatedHistoriesSimTest {
     return !one.request().query();
   }
 
-  /** Two commands of one account have each other's answer. */
+  /** Swaps the replies of two commands on the same account. */
   private static boolean exchanged(List<Seen> bad, int at, Seen one) {
     for (int i = 0; i < bad.size() && !one.request().query(); i++) {
       Seen other = bad.get(i);
@@ -182,7 +187,10 @@ class MutatedHistoriesSimTest {
     return false;
   }
 
-  /** All later answers are as if it had never been applied; somebody must have seen one. */
+  /**
+   * Changes later replies as if the command had been lost. Returns whether a subsequent call
+   * observes the loss.
+   */
   private static boolean lost(List<Seen> bad, Seen one) {
     if (one.request().query()) {
       return false;
@@ -205,7 +213,10 @@ class MutatedHistoriesSimTest {
     return seen;
   }
 
-  /** It was asked only after something behind it in the log had been acknowledged. */
+  /**
+   * Moves a command's invocation to after the acknowledgement of a command that follows it in the
+   * log.
+   */
   private static boolean outOfTime(List<Seen> bad, int at, Seen one) {
     for (Seen later : bad) {
       boolean behind = later.index() > one.index() && later.account() == one.account();
@@ -217,7 +228,7 @@ class MutatedHistoriesSimTest {
     return false;
   }
 
-  /** A query has the answer of before a command that had been acknowledged when it was asked. */
+  /** Makes a query miss a write that was acknowledged before the query started. */
   private static boolean stale(List<Seen> bad, int at, Seen one) {
     for (Seen write : bad) {
       boolean before = write.answered() < one.asked() && write.account() == one.account();
@@ -237,9 +248,7 @@ class MutatedHistoriesSimTest {
     return place == 0 ? LedgerAnswer.EMPTY : order.get(place - 1).reply();
   }
 
-  /**
-   * Feeds the ghost with the true log, then the history with what clients are said to have seen.
-   */
+  /** Loads the real log into the reference state, then checks the given history against it. */
   private static boolean isAcceptedByIndex(List<Seen> truth, List<Seen> said) {
     ServiceRunContext<LedgerOp, LedgerAnswer> service =
         new ServiceRunContext<>(new Simulation(1), new Ledger(), Names.GROUP);

@@ -13,7 +13,9 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Who embeds the testkit without JUnit or without jqwik misses three packages and nothing else. */
+/**
+ * Tests that JUnit and jqwik are optional dependencies, needed only by their integration packages.
+ */
 @Tag("slow")
 class OptionalApisTest {
   private static final String FOR_JUNIT = "io.bowline.raft.testkit.junit..";
@@ -48,7 +50,7 @@ class OptionalApisTest {
         .check(SHIPPED);
   }
 
-  /** Else a build without JUnit could not load what has nothing to do with it. */
+  /** Otherwise unrelated classes would fail to load without JUnit or jqwik. */
   @Test
   void nothingElseNeedsThesePackages() {
     noClasses()

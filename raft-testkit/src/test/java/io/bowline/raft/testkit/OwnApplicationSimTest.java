@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A state machine that is not the testkit's own, on the same cluster and under the same faults. */
+/** Tests the simulator with a user-supplied state machine. */
 class OwnApplicationSimTest {
   /** Two accounts; money moves from one to the other. */
   private static class Bank implements StateMachine<Long, Long> {
@@ -92,7 +92,7 @@ class OwnApplicationSimTest {
                       return new Bank() {
                         @Override
                         long credit(long amount) {
-                          return amount + which; // not by its commands alone
+                          return amount + which; // Differs between replicas.
                         }
                       };
                     })

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * What each mode of reading gives where the leader is far, or gone. The election timeout is one
+ * Tests each read mode when the leader is unreachable or has crashed. The election timeout is one
  * second.
  */
 class ReadStoriesTest {
@@ -71,7 +71,7 @@ class ReadStoriesTest {
     cluster.letPass(T);
   }
 
-  /** KAFKA-20514. */
+  /** Covers the bug reported as KAFKA-20514. */
   @Test
   void aFollowerThatCannotReachTheLeaderRefusesInTimeAndAgesHonestly() {
     Outcome.Committed<String> rain = write("rain");
@@ -114,7 +114,7 @@ class ReadStoriesTest {
   }
 
   @Test
-  @SuppressWarnings("unchecked") // it serves the diary
+  @SuppressWarnings("unchecked") // The node runs a Diary.
   void aFollowerThatIsFullSaysSoToAReadThatNeedsNoLeader() {
     write("rain");
     RaftNode<String, String> node =
@@ -157,7 +157,7 @@ class ReadStoriesTest {
     leasesOn();
     cluster.isolate(leader);
 
-    // at the clock itself, so that the checks do not know of it
+    // Suspend the clock directly, so that the checkers do not excuse the stale read.
     cluster.cluster().node(slot(leader)).clock().suspend(20 * T.toNanos(), now());
     write("sun");
 

@@ -13,11 +13,11 @@ import io.bowline.raft.testkit.checks.GhostGroup;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The packages of the testkit stand one above the other, and none uses one above it. */
+/** Tests that no testkit package depends on a package in a higher layer. */
 class RoomsTest {
   private static final String TESTKIT = "io.bowline.raft.testkit";
 
-  /** The lowest first; the empty name is the package that embedders call. */
+  /** The layers, lowest first. The empty name is the top-level package. */
   private static final List<String> ROOMS =
       List.of(
           "linearizability",
@@ -40,23 +40,23 @@ class RoomsTest {
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .importPackages(TESTKIT);
 
-  /** Its place among the rooms; negative for a class of anybody else. */
+  /** Returns the index of the class's layer, or -1 for a class outside the testkit. */
   private static int floor(JavaClass c) {
     String name = c.getPackageName();
     if (!name.equals(TESTKIT) && !name.startsWith(TESTKIT + ".")) {
       return -1;
     }
     String room = name.substring(TESTKIT.length()).replaceFirst("^\\.", "").split("\\.", 2)[0];
-    assertThat(ROOMS).as("where %s stands", name).contains(room);
+    assertThat(ROOMS).as("layer of package %s", name).contains(room);
     return ROOMS.indexOf(room);
   }
 
   private static ArchRule nothingAbove(String room) {
     int floor = ROOMS.indexOf(room);
     return noClasses()
-        .that(describe("stand in '" + room + "'", c -> floor(c) == floor))
+        .that(describe("are in layer '" + room + "'", c -> floor(c) == floor))
         .should()
-        .dependOnClassesThat(describe("stand above it", c -> floor(c) > floor));
+        .dependOnClassesThat(describe("are in a higher layer", c -> floor(c) > floor));
   }
 
   @Test
@@ -64,7 +64,10 @@ class RoomsTest {
     ROOMS.forEach(room -> nothingAbove(room).check(CLASSES));
   }
 
-  /** A helper of the checks' own tests takes its settings from a cluster, which is above them. */
+  /**
+   * Proves that the rule can fail, using a test helper in {@code checks} that depends on {@code
+   * cluster}.
+   */
   @Test
   void oneWrongReferenceIsSeen() {
     JavaClasses helper = new ClassFileImporter().importClasses(GhostGroup.class);

@@ -32,7 +32,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The checks of a whole run are seen to fail: a node that ends, a start, an end, a history. */
+/**
+ * Tests that the run-level checks detect halts, failed recovery, lost liveness and invalid client
+ * histories.
+ */
 class RunChecksTest {
   private static final LedgerOp FIRST = new LedgerOp(1, 0, 5, 0);
   private static final LedgerOp ASK = new LedgerOp(0, 0, 0, 0);
@@ -53,7 +56,7 @@ class RunChecksTest {
     return cluster;
   }
 
-  /** A state machine that throws at its tenth command. */
+  /** A ledger whose state machine throws on its tenth batch. */
   private static final class Broken extends ForwardingLedger {
     @Override
     public Replica<LedgerOp, LedgerAnswer> replica() {
@@ -64,7 +67,7 @@ class RunChecksTest {
         @Override
         public void apply(CommittedBatch<LedgerOp, LedgerAnswer> batch) throws Exception {
           if (++applied == 10) {
-            throw new IllegalStateException("broken by hand");
+            throw new IllegalStateException("injected failure");
           }
           whole.apply(batch);
         }
@@ -95,7 +98,7 @@ class RunChecksTest {
     DurableStateModel durable = cluster.protocol().node(1).durable();
     assertThat(durable.canRot()).isTrue();
     cluster.powerCut(1, 0);
-    durable.rot(1, new Prng(5)); // and nobody says that it is spoilt
+    durable.rot(1, new Prng(5)); // The checkers are not told about this corruption.
 
     assertSeen("RECOVERY", () -> restart(cluster));
   }
@@ -137,7 +140,7 @@ class RunChecksTest {
     assertThat(new SimulatedRun(plan, RunObserver.NONE).run().failure()).isNull();
   }
 
-  /** Nobody reaches anybody, whatever is healed. */
+  /** Keeps all nodes partitioned, even after the run heals the network. */
   private static void cutAgainAndAgain(SimulatedRun run) {
     Cluster cluster = run.cluster();
     for (int from = 0; from < cluster.size(); from++) {
@@ -149,7 +152,7 @@ class RunChecksTest {
     world.world(world.now() + 100_000_000L, -1, "cut again", () -> cutAgainAndAgain(run));
   }
 
-  // What clients are told.
+  // Checks of client outcomes.
 
   private final ServiceRunContext<LedgerOp, LedgerAnswer> service =
       new ServiceRunContext<>(simulation, new Ledger(), Names.GROUP);
@@ -189,7 +192,7 @@ class RunChecksTest {
     RecordedCall<LedgerOp> late = query();
     RecordedCall<LedgerOp> later = query();
 
-    answer(early, 4, LedgerAnswer.EMPTY); // asked before: it may be answered so
+    answer(early, 4, LedgerAnswer.EMPTY); // Legal: the query started before the write.
     assertSeen("LINEARIZABLE", () -> answer(late, 4, LedgerAnswer.EMPTY));
     answer(later, 5, AFTER_FIRST);
   }
@@ -220,7 +223,7 @@ class RunChecksTest {
     assertSeen("HISTORY_LINEARIZABLE", () -> ClientHistory.check(service, new Refusing()));
   }
 
-  /** Under this model nothing may be answered at all. */
+  /** A model that rejects every operation. */
   private static final class Refusing implements Model<Long, Request<LedgerOp>, LedgerAnswer> {
     @Override
     public Long initial() {
@@ -233,7 +236,7 @@ class RunChecksTest {
     }
   }
 
-  /** The testkit's application, for tests that replace a part of it. */
+  /** Delegates to {@link Ledger}, so that a test can override one method. */
   private static class ForwardingLedger implements Served<LedgerOp, LedgerAnswer> {
     private final Ledger ledger = new Ledger();
 

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
 /**
- * The seeds that a test runs, and what a failure prints. {@code -Dseed=0x5DEE} runs that one alone
- * and writes its trace.
+ * Runs a test's seeds. On failure, writes a trace and reports the replay command. {@code
+ * -Dseed=0x5DEE} selects a single seed.
  */
 final class Seeds {
   private final String test;
@@ -21,7 +21,7 @@ final class Seeds {
     this.test = test.getSimpleName();
   }
 
-  /** Runs the fixed range, or the one seed that was asked for, two at a time. */
+  /** Runs the seed range in parallel, or only the seed set by {@code -Dseed}. */
   void run(long first, int count, int nodes, Consumer<SimulatedRun> afterwards) {
     String asked = System.getProperty("seed");
     LongStream seeds =
@@ -39,7 +39,7 @@ final class Seeds {
       throw new AssertionError(message(failure, nodes), failure);
     } catch (RuntimeException | Error e) {
       throw new AssertionError(
-          String.format(Locale.ROOT, "seed 0x%X ends with %s%n%s", seed, e, replayLine(seed)), e);
+          String.format(Locale.ROOT, "seed 0x%X threw %s%n%s", seed, e, replayLine(seed)), e);
     }
     return run;
   }
@@ -58,7 +58,7 @@ final class Seeds {
         Locale.ROOT, "replay   mvn -q -pl raft-testkit -am test -Dtest=%s -Dseed=0x%X", test, seed);
   }
 
-  /** Runs it once more, for readers: the first run formats nothing. */
+  /** Replays the seed with text tracing, which the first run omits for speed. */
   private static Path writeTrace(long seed, int nodes) {
     Path file = Path.of("target", "sim", String.format(Locale.ROOT, "%X.trace", seed));
     try {

@@ -11,7 +11,7 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** The words for stories: what they refuse, and that the simulator's checks hold beside them. */
+/** Tests the scripted cluster API: its determinism, usage errors and automatic invariant checks. */
 class SimulatedClusterTest {
   private final SimulatedCluster cluster = SimulatedCluster.of(3);
 
@@ -47,7 +47,7 @@ class SimulatedClusterTest {
         .hasMessageContaining("STATE_MACHINE_EQUALITY");
   }
 
-  /** Answers with its own number, which is another one on each node. */
+  /** A nondeterministic state machine whose replies include a number that differs on each node. */
   private record Numbered(int number) implements StateMachine<String, String> {
     @Override
     public void apply(CommittedBatch<String, String> batch) {
@@ -78,15 +78,17 @@ class SimulatedClusterTest {
     NodeId down = cluster.leader();
     cluster.crash(down);
 
-    assertThatThrownBy(() -> diary.at(down).tryToWrite("rain")).hasMessage(down + " does not run");
+    assertThatThrownBy(() -> diary.at(down).tryToWrite("rain"))
+        .hasMessage(down + " is not running");
     assertThat(diary.copies("")).hasSize(2);
   }
 
   @Test
   void aClusterServesOneThing() {
-    assertThatThrownBy(cluster::leader).hasMessageContaining("say serve(...)");
+    assertThatThrownBy(cluster::leader).hasMessageContaining("call serve(...)");
     diary();
-    assertThatThrownBy(this::diary).hasMessageContaining("serves one thing");
-    assertThatThrownBy(() -> SimulatedCluster.of(8)).hasMessage("1 to 7 nodes, not 8");
+    assertThatThrownBy(this::diary).hasMessageContaining("already runs a service");
+    assertThatThrownBy(() -> SimulatedCluster.of(8))
+        .hasMessage("a cluster must have 1 to 7 nodes, not 8");
   }
 }

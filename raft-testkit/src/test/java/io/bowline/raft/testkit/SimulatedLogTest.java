@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Where the lines of simulated nodes go. */
+/** Tests the routing of log output from simulated nodes. */
 class SimulatedLogTest {
   @Test
   void intoTheTraceAndNotWhereThoseOfTheHostGo() {

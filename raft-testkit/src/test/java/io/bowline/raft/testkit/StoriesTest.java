@@ -16,8 +16,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * How a group behaves, as stories: what goes wrong, what a client sees, and what the nodes hold in
- * the end. The catalogue for a reader who wants to know what to expect.
+ * Short scenarios that show how a group behaves under common faults: what clients observe, and the
+ * replicas' final state.
  */
 class StoriesTest {
   private final SimulatedCluster cluster = SimulatedCluster.of(3);
@@ -158,7 +158,7 @@ class StoriesTest {
     while (!diary.copies("").contains("sun rain")) {
       cluster.letPass(Duration.ofNanos(100_000));
     }
-    assertThat(call).as("the answer is on its way").isNotDone();
+    assertThat(call).as("the reply is still in flight").isNotDone();
     cluster.crash(cluster.leader());
     cluster.settle();
 
@@ -182,7 +182,8 @@ class StoriesTest {
   void aLeaderThatNobodyHearsIsReplaced() {
     NodeId old = cluster.leader();
     TreeSet<NodeId> alone = new TreeSet<>(List.of(old));
-    cluster.strike(new NetworkFault.Partition(alone, true, false)); // it hears the others
+    // Block outgoing messages only.
+    cluster.strike(new NetworkFault.Partition(alone, true, false));
 
     diary.write("rain");
 

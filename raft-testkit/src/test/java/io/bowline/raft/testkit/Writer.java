@@ -3,10 +3,7 @@ package io.bowline.raft.testkit;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 
-/**
- * Writes through the client all the time, one entry after the other, and notes the longest wait for
- * an acknowledgement.
- */
+/** Measures write unavailability by writing continuously through the client. */
 final class Writer {
   private static final Duration PAUSE = Duration.ofMillis(2);
 
@@ -18,7 +15,10 @@ final class Writer {
     this.diary = diary;
   }
 
-  /** Writes for so long; each write must succeed. */
+  /**
+   * Writes for the given time and returns the longest gap between acknowledgements. Every write
+   * must succeed.
+   */
   Duration longestGapIn(Duration time) {
     Simulation simulation = cluster.cluster().simulation();
     long end = simulation.now() + time.toNanos();

@@ -16,9 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Many seeds, one run each, until the block is done, the time is up, or a check has seen what must
- * not be. Runs share nothing, so several go on beside one another and each gives what it would give
- * alone.
+ * Runs one simulation per seed until the seed range is exhausted, the time limit expires or a check
+ * fails. Runs share no state, so running them on several threads does not affect their results.
  */
 public final class Campaign {
   private static final long TELL_EVERY_NANOS = 200_000_000L;
@@ -38,14 +37,20 @@ public final class Campaign {
     this.next = settings.first;
   }
 
-  /** A campaign of all faults, drawn cluster sizes and one worker, over seeds still to be named. */
+  /**
+   * Returns a builder with all faults enabled, random cluster sizes and one worker. The caller
+   * chooses the seeds.
+   */
   public static Builder builder() {
     return new Builder();
   }
 
-  /** The first seed of a block of its own: for campaigns, which print it, and never for a test. */
+  /**
+   * Returns a random first seed for a campaign, which should print it. Tests should use fixed seeds
+   * instead.
+   */
   public static long freshSeed() {
-    // 44 bits: read out over a telephone, and far from any other block
+    // 44 bits are short enough to type, and make overlapping seed ranges unlikely.
     return new SecureRandom().nextLong(1L << 36) << 8;
   }
 
@@ -61,10 +66,14 @@ public final class Campaign {
 
     private Builder() {}
 
-    /** Each seed from the first to the last, both included. */
+    /**
+     * Sets the inclusive range of seeds to run.
+     *
+     * @throws IllegalArgumentException if the range is empty
+     */
     public Builder seeds(long from, long to) {
       if (to < from) {
-        throw new IllegalArgumentException("seeds " + from + ".." + to + " are none");
+        throw new IllegalArgumentException("the seed range " + from + ".." + to + " is empty");
       }
       first = from;
       last = to;
@@ -72,7 +81,10 @@ public final class Campaign {
       return this;
     }
 
-    /** Seeds from that one on, and no new one after so long (wall time). */
+    /**
+     * Runs consecutive seeds starting at {@code from}. No new run starts after the given wall-clock
+     * time.
+     */
     public Builder during(long from, Duration atMost) {
       first = from;
       last = Long.MAX_VALUE;
@@ -80,34 +92,36 @@ public final class Campaign {
       return this;
     }
 
-    /** Only faults of these areas; default: all. */
+    /** Sets the enabled fault areas. By default, all are enabled. */
     public Builder areas(Set<FaultArea> some) {
       areas = EnumSet.copyOf(some);
       return this;
     }
 
-    /** So many voters in each run; default: each seed draws its own. */
+    /** Sets the number of voters, 1 to 7. By default, each seed chooses it. */
     public Builder nodes(int count) {
       nodes = count;
       return this;
     }
 
-    /** So many runs beside one another, at least 1; default: 1. */
+    /** Sets the number of parallel runs, at least 1. The default is 1. */
     public Builder workers(int count) {
       if (count < 1) {
-        throw new IllegalArgumentException("a campaign needs a worker, not " + count);
+        throw new IllegalArgumentException("a campaign needs at least one worker, not " + count);
       }
       workers = count;
       return this;
     }
 
-    /** Hears a few times a second how far it is, from one worker at a time. */
+    /**
+     * Sets a progress listener. Worker threads call it a few times per second, never concurrently.
+     */
     public Builder progress(Consumer<CampaignProgress> listener) {
       progress = listener;
       return this;
     }
 
-    /** Runs it; what was found stands in the report. */
+    /** Runs the campaign, blocks until it ends, and returns a report that includes any failure. */
     public CampaignReport run() {
       return new Campaign(this).run();
     }
@@ -158,14 +172,17 @@ public final class Campaign {
     }
   }
 
-  /** The next seed; null when there is none, the time is up, or something was found. */
+  /** Returns the next seed, or null if none is left, the time is up or a run has failed. */
   private synchronized @Nullable Long take() {
     Duration time = settings.time;
     boolean timeIsUp = time != null && elapsed() >= time.toNanos();
     return failure != null || timeIsUp || next > settings.last ? null : Long.valueOf(next++);
   }
 
-  /** Seeds are taken in order, so of several failures the one of the lowest seed is the first. */
+  /**
+   * Records a finished run. Keeps the failure with the lowest seed, which a single worker would
+   * have found first.
+   */
   private synchronized void ended(@Nullable RunReport report, @Nullable CampaignFailure found) {
     if (report != null) {
       totals.add(report);

@@ -6,15 +6,18 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 
 /**
- * A failure that a campaign has found.
+ * A failure found by a campaign.
  *
- * @param plan the run; the same plan gives the same failure
- * @param check that saw it
- * @param step how many events had happened; 0 if it is not known
- * @param message for readers
+ * @param plan the plan that reproduces the failure
+ * @param check the name of the failed check
+ * @param step the number of events before the failure, or 0 if unknown
+ * @param message a human-readable description
  */
 public record CampaignFailure(RunPlan plan, String check, long step, String message) {
-  /** The name that stands for a check where the run itself threw: a bug of the harness, or ours. */
+  /**
+   * The check name for an unexpected exception, which indicates a bug in the simulator or the
+   * library.
+   */
   public static final String UNCAUGHT = "UNCAUGHT";
 
   static CampaignFailure of(RunPlan plan, SimulationFailure seen) {

@@ -1,15 +1,15 @@
 package io.bowline.raft.testkit.campaign;
 
 /**
- * How far a campaign is.
+ * The progress of a campaign.
  *
- * @param runs that have ended
- * @param of how many runs there will be; 0 if the time decides
- * @param simulatedNanos of virtual time, of all runs
- * @param faults that struck
- * @param operations that clients asked for
- * @param events that were checked
- * @param wallNanos since it began
+ * @param runs the number of finished runs
+ * @param of the planned number of runs, or 0 for a time-limited campaign
+ * @param simulatedNanos the total virtual time in nanoseconds
+ * @param faults the number of injected faults
+ * @param operations the number of client operations
+ * @param events the number of checked events
+ * @param wallNanos the elapsed wall-clock time in nanoseconds
  */
 public record CampaignProgress(
     long runs,

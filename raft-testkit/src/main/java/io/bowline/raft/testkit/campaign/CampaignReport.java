@@ -11,17 +11,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of a campaign.
  *
- * @param firstSeed of the block
- * @param lastSeed the highest that was run
- * @param runs that have ended
- * @param simulatedNanos of virtual time, of all runs
- * @param events that were checked
- * @param operations that clients and embedders asked for
- * @param faults how often each kind struck
- * @param marks how often each rare event occurred; 0 for one that is demanded and never did
- * @param hash of all runs' hashes, whatever the number of workers
- * @param wallNanos how long it took
- * @param failure the one of the lowest seed, or {@code null} if every check held
+ * @param firstSeed the first seed of the range
+ * @param lastSeed the highest seed that ran
+ * @param runs the number of finished runs
+ * @param simulatedNanos the total virtual time in nanoseconds
+ * @param events the number of checked events
+ * @param operations the number of requests, whether made through a client or directly on a node
+ * @param faults the number of injections per fault kind
+ * @param marks the hits per coverage point; 0 for a required point that was never reached
+ * @param hash the combined hash of all runs, independent of the number of workers
+ * @param wallNanos the elapsed wall-clock time in nanoseconds
+ * @param failure the failure with the lowest seed, or {@code null} if all checks passed
  */
 public record CampaignReport(
     long firstSeed,
@@ -35,7 +35,7 @@ public record CampaignReport(
     long hash,
     long wallNanos,
     @Nullable CampaignFailure failure) {
-  /** From so many runs on, each demanded mark must have been seen. */
+  /** A campaign with at least this many runs must reach every required coverage point. */
   public static final int COVERAGE_FROM_RUNS = 2_000;
 
   private static final double NANOS_PER_HOUR = 3_600e9;
@@ -46,12 +46,15 @@ public record CampaignReport(
     marks = Collections.unmodifiableSortedMap(new TreeMap<>(marks));
   }
 
-  /** Whether every check held and nothing that is demanded is missing. */
+  /** Returns whether all checks passed and no required coverage point is missing. */
   public boolean passed() {
     return failure == null && missing().isEmpty();
   }
 
-  /** Rare events that so many runs should have seen; of few runs nothing is demanded. */
+  /**
+   * Returns the required coverage points that were not reached. Always empty below {@link
+   * #COVERAGE_FROM_RUNS} runs.
+   */
   public List<String> missing() {
     if (runs < COVERAGE_FROM_RUNS) {
       return List.of();
@@ -63,12 +66,12 @@ public record CampaignReport(
     return marks.entrySet().stream().filter(m -> m.getValue() == 0).map(Map.Entry::getKey).toList();
   }
 
-  /** Checked events in a second of wall time. */
+  /** Returns the number of checked events per wall-clock second. */
   public double eventsPerSecond() {
     return events * 1e9 / Math.max(1, wallNanos);
   }
 
-  /** A table for people. */
+  /** Formats the report as a human-readable table. */
   public String format() {
     StringBuilder text = new StringBuilder();
     row(text, "seeds", String.format(Locale.ROOT, "0x%X..0x%X", firstSeed, lastSeed));

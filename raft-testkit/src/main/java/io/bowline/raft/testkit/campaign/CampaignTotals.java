@@ -7,7 +7,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The sums of a campaign's runs, in whatever order they end. Guarded by the campaign. */
+/**
+ * Accumulates run results, independently of their order. Guarded by the {@link Campaign}'s monitor.
+ */
 final class CampaignTotals {
   private final long first;
   private final SortedMap<String, Long> faults = new TreeMap<>();
@@ -20,7 +22,7 @@ final class CampaignTotals {
   private long struck;
   private long hash;
 
-  /** {@code demanded} are the rare events that are missing until they are seen. */
+  /** Starts each required coverage point at zero, so that it is reported if no run reaches it. */
   CampaignTotals(long first, Set<String> demanded) {
     demanded.forEach(name -> marks.put(name, 0L));
     this.first = first;
@@ -36,7 +38,7 @@ final class CampaignTotals {
     sum(faults, report.faults());
     sum(marks, report.marks());
     struck += report.faults().values().stream().mapToLong(Long::longValue).sum();
-    hash += mix(report.hash() ^ mix(report.seed())); // a sum: workers end in any order
+    hash += mix(report.hash() ^ mix(report.seed())); // A sum ignores completion order.
   }
 
   private static void sum(SortedMap<String, Long> into, Map<String, Long> more) {

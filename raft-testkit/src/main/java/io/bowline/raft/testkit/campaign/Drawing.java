@@ -10,16 +10,16 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * The picture of a run that has failed, as a file: below {@code target/sim}, or {@code
+ * Writes an HTML diagram of a failed run to {@code target/sim}, or to the directory set by {@code
  * -Dbowline.pictures}.
  */
 public final class Drawing {
   private Drawing() {}
 
   /**
-   * Runs it once more, and draws it as far as it comes.
+   * Replays the plan up to its failure and returns the path of the diagram.
    *
-   * @param name of the test; with the seed that of the file
+   * @param name the test name, which forms the file name together with the seed
    */
   public static Path of(String name, RunPlan plan, Application<?, ?> application)
       throws IOException {
@@ -34,7 +34,7 @@ public final class Drawing {
     try {
       RunReport unused = new SimulatedRun(plan, picture, application).run();
     } catch (RuntimeException | AssertionError thrown) {
-      // a run that throws is drawn as far as it came
+      // Still draw the events that preceded the exception.
     }
     picture.write(file, String.format(Locale.ROOT, "%s, seed 0x%X", name, plan.seed()));
     return file;

@@ -19,7 +19,7 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
-/** Compiles sources that have a seeded bug, in this process. One thread. */
+/** Compiles sources patched with a seeded bug, inside the current JVM. Not thread-safe. */
 public final class MutantCompiler implements AutoCloseable {
   private static final String SOURCES = "/src/main/java/";
 
@@ -28,10 +28,10 @@ public final class MutantCompiler implements AutoCloseable {
   private final String classPath;
 
   /**
-   * A compiler.
+   * Creates a compiler.
    *
-   * @param classPath what the sources need
-   * @throws IllegalStateException if this is a Java runtime without a compiler
+   * @param classPath the class path to compile against
+   * @throws IllegalStateException if the Java runtime has no compiler
    */
   public MutantCompiler(String classPath) {
     JavaCompiler found = ToolProvider.getSystemJavaCompiler();
@@ -45,10 +45,9 @@ public final class MutantCompiler implements AutoCloseable {
   }
 
   /**
-   * Compiles all sources of the module that the bug touches, so that nothing is left of the old
-   * ones.
+   * Applies the bug and recompiles its entire module, so that no unpatched class remains.
    *
-   * @return what the compiler says if it refuses them; empty if it does not
+   * @return the compiler's diagnostics on failure, or an empty string on success
    */
   public String compileModule(SeededBug bug, Path root, Path output) throws IOException {
     SortedMap<String, String> texts = new TreeMap<>();
@@ -63,17 +62,17 @@ public final class MutantCompiler implements AutoCloseable {
     return compile(texts, output);
   }
 
-  /** A module's descriptor is left out: mutants stand on a class path. */
+  /** Excludes the module descriptor, because mutants run on the class path. */
   private static boolean isClassSource(Path file) {
     String name = file.getFileName().toString();
     return name.endsWith(".java") && !name.equals("module-info.java");
   }
 
   /**
-   * Compiles some files alone, against the classes of the others.
+   * Compiles only the given sources against the class path.
    *
-   * @param texts by their files' names
-   * @return what the compiler says if it refuses them; empty if it does not
+   * @param texts the source texts, keyed by file name
+   * @return the compiler's diagnostics on failure, or an empty string on success
    */
   public String compile(Map<String, String> texts, Path output) throws IOException {
     Files.createDirectories(output);
@@ -92,7 +91,7 @@ public final class MutantCompiler implements AutoCloseable {
     files.close();
   }
 
-  /** A text that stands for a file. */
+  /** An in-memory source file. */
   private static final class Source extends SimpleJavaFileObject {
     private final String text;
 
@@ -106,7 +105,7 @@ public final class MutantCompiler implements AutoCloseable {
       return text;
     }
 
-    /** By its name alone: the compiler asks whether a public class stands in its own file. */
+    /** Lets the compiler verify that a public class matches its file name. */
     @Override
     public boolean isNameCompatible(String simpleName, Kind kind) {
       return getName().endsWith("/" + simpleName + kind.extension);

@@ -7,14 +7,14 @@ import java.time.format.DateTimeParseException;
 import java.util.Locale;
 
 /**
- * A run as a text that can be kept: a first line {@code # seed=0x5DEE nodes=3 clients=1
- * operations=40 length=PT15S} (the length only where it is pinned), then one line for each fault
- * that strikes, as in {@link FaultSchedule}.
+ * Converts a {@link RunPlan} to and from text. The header has the form {@code # seed=0x5DEE nodes=3
+ * clients=1 operations=40 length=PT15S}, where the length is optional. One line per fault follows,
+ * in {@link FaultSchedule} format.
  */
 public final class PlanFile {
   private PlanFile() {}
 
-  /** The text of a plan that has a schedule. */
+  /** Formats a plan, which should have an explicit fault schedule. */
   public static String format(RunPlan plan) {
     FaultSchedule schedule = plan.schedule();
     Duration length = plan.length();
@@ -30,15 +30,15 @@ public final class PlanFile {
   }
 
   /**
-   * The plan of a text.
+   * Parses a plan.
    *
-   * @throws IllegalArgumentException naming the line that cannot be read
+   * @throws IllegalArgumentException if a line is malformed; the message quotes the line
    */
   public static RunPlan parse(String text) {
     String first = text.lines().findFirst().orElse("");
     if (!first.startsWith("# seed=")) {
       throw new IllegalArgumentException(
-          "'" + first + "' is no first line of a plan, such as '# seed=0x5DEE nodes=3'");
+          "'" + first + "' is not a plan header, such as '# seed=0x5DEE nodes=3'");
     }
     RunPlan plan = RunPlan.of(0).withSchedule(FaultSchedule.parse(text));
     for (String word : first.substring(2).split(" ", -1)) {
@@ -58,7 +58,7 @@ public final class PlanFile {
         case "clients" -> plan.withClients(Integer.parseInt(value));
         case "operations" -> plan.withMaxOperations(Long.parseLong(value));
         case "length" -> plan.withLength(Duration.parse(value));
-        default -> throw new IllegalArgumentException("there is no " + name);
+        default -> throw new IllegalArgumentException("unknown field " + name);
       };
     } catch (IllegalArgumentException | DateTimeParseException e) {
       throw new IllegalArgumentException("'" + line + "': " + word + ": " + e.getMessage(), e);

@@ -5,13 +5,16 @@ import io.bowline.raft.testkit.faults.FaultSchedule;
 import java.util.Locale;
 
 /**
- * A failure as a test that can be kept: the schedule stands in it, for a seed alone is another run
- * as soon as one more number is drawn anywhere.
+ * Generates a regression test from a failure. The test embeds the fault schedule, because any
+ * change in the use of random numbers changes the faults that a seed generates.
  */
 public final class Regression {
   private Regression() {}
 
-  /** A method of a JUnit test that runs it, and fails as long as a check fires. */
+  /**
+   * Returns the source of a JUnit test method that replays the plan and asserts that all checks
+   * pass.
+   */
   public static String testMethod(CampaignFailure failure) {
     RunPlan plan = failure.plan();
     FaultSchedule schedule = plan.schedule();

@@ -8,19 +8,20 @@ import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 
 /**
- * Whether a failing run is a function of its plan. If it is not, no seed replays it, and to shrink
- * it is to guess.
+ * Checks whether a failing run is deterministic. Replay and shrinking are meaningless if it is not.
  */
 public final class Repetition {
-  /** What is said of a run that is not. */
+  /** The message to show for a nondeterministic run. */
   public static final String DOES_NOT_REPEAT =
-      "the same plan does not repeat: something outside decides. Look for a clock, a random number, a thread, an identity hash"
-          + " or a static field in the state machine, its codecs and what clients ask";
+      "the same plan does not repeat: the service is nondeterministic. Look for a "
+          + "clock, a random number, a thread, an identity hash"
+          + " or a static field in the state machine, its codecs and the request generators";
 
   private Repetition() {}
 
   /**
-   * Runs it twice more: both must fail by the same check at the same step, behind the same events.
+   * Replays the failure twice. Returns whether both replays have the same events and fail the
+   * original check at the original step.
    */
   public static boolean holds(CampaignFailure found, Application<?, ?> application) {
     Seen first = see(found.plan(), application);
@@ -29,7 +30,9 @@ public final class Repetition {
         && first.equals(see(found.plan(), application));
   }
 
-  /** {@code applied} covers what no event does: each reply, and each hash of a state. */
+  /**
+   * Identifies a run. {@code applied} hashes the replies and states, which the event hash omits.
+   */
   private record Seen(String check, long step, long events, long applied) {}
 
   private static Seen see(RunPlan plan, Application<?, ?> application) {

@@ -10,9 +10,9 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run, as far as a shrinker needs to know it.
+ * The parts of a run's result that {@link Shrinker} needs.
  *
- * @param schedule what struck; {@code null} if the run itself threw
+ * @param schedule the injected faults, or {@code null} if the run threw an unexpected exception
  */
 record ReplayResult(
     @Nullable CampaignFailure failure,

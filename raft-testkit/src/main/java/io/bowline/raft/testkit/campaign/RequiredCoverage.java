@@ -22,7 +22,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Which rare events a campaign must have seen; docs/development.md says why. */
+/**
+ * Determines the coverage points (rare events) that a campaign must reach. See docs/development.md.
+ */
 final class RequiredCoverage {
   private static final List<Mark> ALL =
       Stream.<Mark[]>of(
@@ -47,9 +49,8 @@ final class RequiredCoverage {
   private RequiredCoverage() {}
 
   /**
-   * The events that a campaign of at least 2,000 runs of such a plan must have seen: those whose
-   * faults are switched on. A plan with a given schedule, and one with fewer than three nodes,
-   * demands none.
+   * Returns the coverage points required of a campaign of at least 2,000 runs: those whose fault
+   * areas are enabled. None is required if the plan has a fixed schedule or fewer than three nodes.
    */
   static SortedSet<String> of(RunPlan plan) {
     SortedSet<String> names = new TreeSet<>();

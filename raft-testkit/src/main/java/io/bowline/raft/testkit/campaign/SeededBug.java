@@ -8,34 +8,33 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A bug that is put into a copy of the sources, to see how soon a campaign finds it. It is data: no
- * branch and no flag of shipped code.
+ * A deliberate bug, used to measure how quickly a campaign detects it. It is a patch to a copy of
+ * the sources, so production code needs no flag for it.
  *
- * @param id short, unique in its catalogue
- * @param title what the code does with it
- * @param breaks the rule that it breaks, with its source
- * @param checks that may find it
- * @param edits what to change, in one file or several
+ * @param id a short ID, unique in the catalogue
+ * @param title a description of the faulty behaviour
+ * @param breaks the violated rule, with a citation
+ * @param checks the checks that may detect the bug
+ * @param edits the changes to one or more files
  */
 public record SeededBug(
     String id, String title, String breaks, List<String> checks, List<Edit> edits) {
 
   /**
-   * One change.
+   * One text replacement.
    *
-   * @param file relative to the project's root, with slashes
-   * @param find the text that must occur there exactly once
-   * @param put what stands there instead
+   * @param file the path relative to the project root, with forward slashes
+   * @param find the text to replace, which must occur exactly once
+   * @param put the replacement
    */
   public record Edit(String file, String find, String put) {}
 
   /**
-   * Applies all edits to copies of the files.
+   * Applies all edits in memory, leaving the files unchanged.
    *
-   * @param root of the project
-   * @return the changed files' texts, by their path below the root
-   * @throws SeededBugException if an edit does not apply exactly once: it is to be repaired with
-   *     the change that broke it
+   * @param root the project root
+   * @return the patched sources, keyed by path relative to the root
+   * @throws SeededBugException if an edit does not match exactly once and needs updating
    * @throws IOException if a file cannot be read
    */
   public SortedMap<String, String> apply(Path root) throws IOException {
@@ -53,7 +52,7 @@ public record SeededBug(
       if (at < 0 || text.indexOf(edit.find(), at + 1) >= 0) {
         throw new SeededBugException(
             id
-                + ": its text "
+                + ": the text to replace "
                 + (at < 0 ? "does not occur" : "occurs more than once")
                 + " in "
                 + edit.file()
@@ -67,7 +66,7 @@ public record SeededBug(
     return texts;
   }
 
-  /** The module that it touches: the first part of its files' paths. */
+  /** Returns the patched module, which is the first segment of the first edit's path. */
   public String module() {
     String file = edits.get(0).file();
     return file.substring(0, file.indexOf('/'));

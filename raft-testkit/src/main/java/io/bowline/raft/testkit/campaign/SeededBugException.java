@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.campaign;
 
-/** A seeded bug is ill-formed, or does not fit the sources any more. */
+/** Thrown when a seeded bug is malformed or its patch no longer applies. */
 public final class SeededBugException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

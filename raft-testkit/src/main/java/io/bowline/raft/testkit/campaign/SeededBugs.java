@@ -11,17 +11,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a catalogue of seeded bugs: all files {@code *.bugs} of a folder, in the order of their
- * names. A line begins with what it is:
+ * Parses a catalogue of seeded bugs from the {@code *.bugs} files in a directory. A prefix gives
+ * the type of each line:
  *
  * <pre>
  * # a comment
  * = ID title
- * breaks  the rule that it breaks
- * checks  NAMES of checks that may find it
- * file    the file of the edit that follows
- * -what is found there, line by line, once
- * +what is put instead
+ * breaks  the violated rule
+ * checks  NAMES of the checks that may detect the bug
+ * file    the file that the next edit changes
+ * -lines to replace, which together must occur exactly once
+ * +replacement lines
  * </pre>
  */
 public final class SeededBugs {
@@ -41,12 +41,12 @@ public final class SeededBugs {
   }
 
   /**
-   * The bugs of a folder.
+   * Reads all seeded bugs in a directory.
    *
-   * @param folder with files {@code *.bugs}
-   * @return in the order of the files' names, and in each as they stand
-   * @throws SeededBugException if one is ill-formed, or two have the same id
-   * @throws IOException if the folder cannot be read
+   * @param folder the directory of the {@code *.bugs} files
+   * @return the bugs, ordered by file name and then by position
+   * @throws SeededBugException if a bug is malformed or an ID is duplicated
+   * @throws IOException if the directory cannot be read
    */
   public static List<SeededBug> read(Path folder) throws IOException {
     List<Path> files;
@@ -66,7 +66,7 @@ public final class SeededBugs {
     Set<String> ids = new TreeSet<>();
     for (SeededBug bug : bugs) {
       if (!ids.add(bug.id())) {
-        throw new SeededBugException("two bugs of " + folder + " have the id " + bug.id());
+        throw new SeededBugException("duplicate seeded bug ID " + bug.id() + " in " + folder);
       }
     }
     return bugs;
@@ -91,7 +91,12 @@ public final class SeededBugs {
       edited = line.substring(5).strip();
     } else if (!line.isBlank() && !line.startsWith("#")) {
       throw new SeededBugException(
-          file + ":" + number + ": '" + line + "' is no line of a seeded bug");
+          file
+              + ":"
+              + number
+              + ": '"
+              + line
+              + "' must start with =, breaks, checks, file, -, + or #");
     }
   }
 
@@ -99,7 +104,7 @@ public final class SeededBugs {
     String of = edited;
     if (of != null) {
       if (find.isEmpty()) {
-        throw new SeededBugException(file + ": " + id + " has nothing to find in " + of);
+        throw new SeededBugException(file + ": " + id + " has no '-' lines for " + of);
       }
       edits.add(new SeededBug.Edit(of, String.join("\n", find), String.join("\n", put)));
     }
@@ -113,7 +118,7 @@ public final class SeededBugs {
     if (!id.isEmpty()) {
       if (edits.isEmpty() || breaks.isEmpty() || checks.isEmpty()) {
         throw new SeededBugException(
-            file + ": " + id + " lacks what it breaks, its checks, or an edit");
+            file + ": " + id + " needs a 'breaks' line, a 'checks' line and at least one edit");
       }
       bugs.add(new SeededBug(id, title, breaks, checks, List.copyOf(edits)));
     }

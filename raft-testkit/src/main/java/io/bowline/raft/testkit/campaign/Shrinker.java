@@ -14,12 +14,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Makes a failing run smaller: fewer kinds of faults, nodes, clients, faults, operations, shorter
- * and earlier faults. Each try is a replay, and counts if the same check fires; what is left out of
- * the schedule does not strike, and all that is not in it (delays, orders) is drawn as before.
+ * Minimizes a failing run. It tries fewer fault kinds, nodes, clients, faults and operations, then
+ * shorter and earlier faults. Each candidate plan is replayed, and kept if it fails the same check.
+ * Only scheduled faults are injected; delays and event order still come from the seed. Not
+ * thread-safe.
  */
 public final class Shrinker {
-  /** No more replays than that. */
+  /** The maximum number of replays for one failure. */
   public static final int MOST_REPLAYS = 500;
 
   private static final int SEEDS_FOR_FEWER_NODES = 8;
@@ -35,19 +36,19 @@ public final class Shrinker {
   private int replays;
 
   /**
-   * Of a failure.
+   * Creates a shrinker for a failure with the built-in ledger service.
    *
-   * @param progress hears a line at each replay
+   * @param progress receives one line per replay
    */
   public Shrinker(CampaignFailure found, Consumer<String> progress) {
     this(found, ReplayResult::of, progress);
   }
 
   /**
-   * Of a failure that was seen with an application of one's own.
+   * Creates a shrinker for a failure with a user-supplied service.
    *
-   * @param mostReplays after so many it takes what it has, {@link #MOST_REPLAYS} at most
-   * @param progress hears a line at each replay
+   * @param mostReplays the maximum number of replays, capped at {@link #MOST_REPLAYS}
+   * @param progress receives one line per replay
    */
   public Shrinker(
       CampaignFailure found,
@@ -80,18 +81,18 @@ public final class Shrinker {
   }
 
   /**
-   * The smallest run that still fails.
+   * The result of shrinking.
    *
-   * @param failure of the smallest run; its plan is what should be kept
-   * @param strikesBefore how many faults struck at first
-   * @param replays how many it took
-   * @param reproduced false if the recorded faults alone do not show the failure: then nothing was
-   *     made smaller
+   * @param failure the failure and plan of the smallest failing run
+   * @param strikesBefore the number of faults in the original run
+   * @param replays the number of replays performed
+   * @param reproduced false if the recorded faults did not reproduce the failure, in which case the
+   *     plan is unchanged
    */
   public record Shrunk(
       CampaignFailure failure, int strikesBefore, int replays, boolean reproduced) {}
 
-  /** Replays until nothing gets smaller any more, or the cap is reached. */
+  /** Shrinks the plan until no step reduces it further or the replay limit is reached. */
   public Shrunk shrink() {
     replays++;
     ReplayResult first = replayer.apply(found.plan());
@@ -119,7 +120,7 @@ public final class Shrinker {
     return new Shrunk(failure, strikes, replays, true);
   }
 
-  // ---- one step after the other
+  // ---- Shrinking steps
 
   private void dropKinds() {
     Set<String> kinds = new TreeSet<>();
@@ -132,8 +133,8 @@ public final class Shrinker {
   }
 
   /**
-   * Another number of nodes draws other delays and timeouts, so that what fails with seven may need
-   * another seed to fail with three.
+   * Tries fewer nodes and clients. Each cluster size gets several seeds, because changing the size
+   * also changes the random delays and timeouts.
    */
   private void dropMachines() {
     for (int nodes = 1; nodes < smallest.nodes(); nodes++) {
@@ -156,14 +157,14 @@ public final class Shrinker {
     }
   }
 
-  /** Faults of machines that are not there any more cannot strike. */
+  /** Returns the faults whose targets exist in a cluster of the given size. */
   private List<Strike> namingOnly(int nodes, int clients) {
     return strikes().stream()
         .filter(strike -> FaultTargets.allWithin(strike, nodes, clients))
         .toList();
   }
 
-  /** Zeller's ddmin: complements of ever smaller parts. */
+  /** Removes ever smaller chunks of the fault schedule (Zeller's delta debugging, ddmin). */
   private void dropStrikes() {
     int parts = 2;
     while (!strikes().isEmpty() && replays < mostReplays) {
@@ -214,7 +215,7 @@ public final class Shrinker {
     }
   }
 
-  /** What happens earlier ends earlier: this strike and all behind it. */
+  /** Shortens the run by moving each fault, and all faults after it, earlier. */
   private void comeEarlier() {
     for (int i = 0; i < strikes().size(); i++) {
       long before = i == 0 ? 0 : strikes().get(i - 1).atNanos();
@@ -252,7 +253,7 @@ public final class Shrinker {
     return with(changed);
   }
 
-  /** Whether the same check fires; then that plan is the smallest so far. */
+  /** Replays a candidate plan, and keeps it and returns true if it fails the original check. */
   private boolean accepts(RunPlan plan, String what) {
     if (replays >= mostReplays || !tried.add(PlanFile.format(plan))) {
       return false;
@@ -269,11 +270,11 @@ public final class Shrinker {
     progress.accept(
         String.format(
             Locale.ROOT,
-            "replay %d of at most %d: %s %s; now %d nodes, %d clients, %d faults",
+            "replay %d of at most %d: %s: %s; now %d nodes, %d clients, %d faults",
             replays,
             mostReplays,
             what,
-            same ? "suffices" : "does not show it",
+            same ? "reproduced" : "not reproduced",
             smallest.nodes(),
             smallest.clients(),
             strikes().size()));

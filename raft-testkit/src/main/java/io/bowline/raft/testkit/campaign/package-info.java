@@ -1,7 +1,7 @@
 /**
- * Many seeds: campaigns, what a failure is shrunk to, and seeded bugs to measure campaigns with.
- * Uses the simulator through {@code RunPlan} and {@code SimulatedRun} only. A run has one thread; a
- * campaign runs several of them beside one another. Begin with {@code Campaign}.
+ * Runs simulations over many seeds, shrinks failures, and measures bug detection with seeded bugs.
+ * This package drives the simulator only through {@code RunPlan} and {@code SimulatedRun}. Each run
+ * is single-threaded, and a campaign executes several in parallel. Start with {@code Campaign}.
  */
 @NullMarked
 package io.bowline.raft.testkit.campaign;

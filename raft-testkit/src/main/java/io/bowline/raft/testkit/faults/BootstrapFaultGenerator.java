@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.simulation.Prng;
 
-/** Draws what befalls a group while it is founded, and its directories later. */
+/** Generates faults that disturb bootstrap or later swap a node's data directory. */
 final class BootstrapFaultGenerator {
   private static final int SEEDS_OF_TWELVE = 3;
   private static final long SECOND = 1_000_000_000L;
@@ -37,7 +37,7 @@ final class BootstrapFaultGenerator {
     return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
   }
 
-  /** One of them, or several, or all but one. */
+  /** Delays the first start of each initial member with probability 1/3. */
   private void startLate() {
     for (int slot = 0; slot < cluster.protocol().foundings().founders(); slot++) {
       if (random.nextInt(3) == 0) {

@@ -3,14 +3,14 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.simulation.FaultArea;
 
-/** No fault at all: what a service owes its callers is seen when nothing is wrong. */
+/** A fault-free phase, during which the simulator checks the guarantees of a healthy cluster. */
 public sealed interface CalmFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.CALM;
   }
 
-  /** All other faults are undone and none strikes until it is over. */
+  /** Undoes all active faults and injects no new ones until the phase ends. */
   record Calm() implements CalmFault {
     @Override
     public Runnable strike(Cluster cluster) {

@@ -5,14 +5,14 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.SimulatedClock;
 
-/** How time passes on a machine. */
+/** Faults that affect a machine's clock. */
 public sealed interface ClockFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.CLOCK;
   }
 
-  /** A machine's clock runs too fast by so much. */
+  /** Makes a machine's clock drift. A positive rate is fast and a negative rate is slow. */
   record ClockRate(NodeId node, long partsPerMillion) implements ClockFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -22,14 +22,14 @@ public sealed interface ClockFault extends Fault {
     }
   }
 
-  /** A machine is suspended: no process runs and its monotonic clock stands still. */
+  /** Suspends a machine, stopping both its process and its monotonic clock. */
   record Suspend(NodeId node, long nanos) implements ClockFault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       boolean leads = cluster.leaderSlot() == slot;
       cluster.simulation().marks().hitIf(leads, FaultMark.LEADER_SUSPENDED);
-      if (cluster.node(slot).isUp()) { // a machine that is off is not suspended
+      if (cluster.node(slot).isUp()) { // Only a running machine can be suspended.
         cluster.suspendClock(slot, nanos);
         cluster.pause(slot, nanos);
       }

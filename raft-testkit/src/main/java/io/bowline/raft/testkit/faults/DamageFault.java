@@ -13,9 +13,9 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 
 /**
- * A machine's disk comes back as another than it was. Struck only within the budget
- * (docs/development.md): while so many disks are whole that a quorum can go on without the spoilt
- * ones, and what the spoilt one held is still where each quorum meets it.
+ * Faults that destroy, roll back or corrupt durable data. They are injected only within the damage
+ * budget (docs/development.md): the intact disks must still form a quorum, and every quorum must
+ * include a copy of the lost data.
  */
 sealed interface DamageFault extends Fault {
   @Override
@@ -23,15 +23,17 @@ sealed interface DamageFault extends Fault {
     return FaultArea.DISK;
   }
 
-  /** The node whose disk it is. */
+  /** Returns the node whose disk is damaged. */
   NodeId node();
 
-  /** Everything is gone: the node that comes back is a stranger, and its peers do not count it. */
+  /**
+   * Erases a disk. The node restarts as a new incarnation, which does not count towards a quorum.
+   */
   record Wipe(NodeId node) implements DamageFault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      if (cluster.isBeingFounded(slot)) { // it has voted for nobody and acknowledged nothing
+      if (cluster.isBeingFounded(slot)) { // It has no vote or acknowledgement to lose yet.
         cluster.powerCut(slot, 1);
         cluster.simulation().marks().hit(FaultMark.WIPED_BEFORE_FOUNDING);
         DiskCopy.empty().intoBeforeFounding(cluster, slot);
@@ -48,8 +50,8 @@ sealed interface DamageFault extends Fault {
   }
 
   /**
-   * The node is started twice, and at the end the disk is what it was when the fault struck: it has
-   * forgotten all since, its later starts too.
+   * Copies a disk, restarts the node twice, and restores the copy when the fault ends. The node
+   * loses all later data, including its boot IDs.
    */
   record OldCopy(NodeId node) implements DamageFault {
     private static final long STEP_NANOS = 200_000_000;
@@ -97,7 +99,7 @@ sealed interface DamageFault extends Fault {
     }
   }
 
-  /** The disk is a copy of another node's: it must not start. */
+  /** Replaces a disk with a copy of another node's disk. The node must refuse to start. */
   record CloneOf(NodeId node, NodeId other) implements DamageFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -117,11 +119,11 @@ sealed interface DamageFault extends Fault {
   }
 
   /**
-   * A block that a later one proves durable is damaged: bits flip, its sectors read as zeros, or
-   * another block was written over it. It must not start with less than it had.
+   * Corrupts a log block that a later block proves was durable. The node must not start with
+   * entries missing.
    *
    * @param how 0 for flipped bits, 1 for zeros, 2 for a misdirected write
-   * @param order decides which block
+   * @param order the seed that selects the block
    */
   record Rot(NodeId node, int how, long order) implements DamageFault {
     @Override
@@ -140,11 +142,11 @@ sealed interface DamageFault extends Fault {
   }
 
   /**
-   * A write of a while ago went elsewhere: at its own place stands nothing, and another block was
-   * written over. The process runs on; it must give out neither, and not start with less than it
-   * had.
+   * Simulates a misdirected write on a running node: a durable block overwrites another block, and
+   * its own location is empty. The node must serve neither block, and must not restart with entries
+   * missing.
    *
-   * @param order decides which blocks
+   * @param order the seed that selects the blocks
    */
   record Misdirected(NodeId node, long order) implements DamageFault {
     @Override
@@ -162,13 +164,13 @@ sealed interface DamageFault extends Fault {
   }
 
   /**
-   * The power goes in a write, and of the 4096-byte blocks that were being written other sectors
-   * are spoilt too. Where the log's blocks are aligned to 4096 bytes nothing durable lies there.
-   * Otherwise it may be the log's end, which nobody can tell from a torn write, entries that were
-   * written over others among it: then it counts as an older copy.
+   * Cuts the power during a write and corrupts other sectors of the 4096-byte pages being written.
+   * If log blocks are page-aligned, those sectors hold no durable data. Otherwise the durable tail
+   * of the log, including overwrites, may be lost. Recovery cannot distinguish that from a torn
+   * write, so it counts as a restored old copy.
    *
-   * @param stallNanos for how long no force completes before
-   * @param survival of each unsynced sector
+   * @param stallNanos how long fsync stalls before the power cut
+   * @param survival the probability that an unsynced sector survives
    */
   record SpoiltNeighbour(NodeId node, long stallNanos, double survival) implements DamageFault {
     private static final double SPOILT = 0.5;
@@ -202,20 +204,20 @@ sealed interface DamageFault extends Fault {
     }
   }
 
-  /** One of the two copies of a ballot slot is damaged; the other serves. */
+  /** Corrupts one of the two stored copies of the term and vote. Recovery must use the other. */
   record BallotRot(NodeId node, boolean copy, long order) implements DamageFault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       if (!cluster.protocol().node(slot).durable().ballotRests()) {
-        return () -> {}; // its other copy may be torn
+        return () -> {}; // A write is in progress, so the other copy may be torn.
       }
       cluster.powerCut(slot, 1);
       rot(cluster, cluster.node(slot).disk(), new Prng(order));
       return () -> cluster.restart(slot);
     }
 
-    /** One sector of one copy of a slot reads as something else. */
+    /** Corrupts one byte in a random slot of the chosen term and vote file. */
     private void rot(Cluster cluster, SimulatedDisk disk, Prng random) {
       String name = copy ? "ballot.copy" : "ballot";
       SimulatedFile file = disk.named(Names.DIRECTORY.resolve(name));

@@ -10,8 +10,8 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Simulation;
 
 /**
- * A member starts for the first time when others already work, or its directory comes back as it
- * was: the founding of a group and the identity of its directories are tried by these.
+ * Faults that test bootstrap and replica identity: late first starts, and restored or swapped data
+ * directories.
  */
 public sealed interface DirectoryFault extends Fault {
   @Override
@@ -19,10 +19,12 @@ public sealed interface DirectoryFault extends Fault {
     return FaultArea.DISK;
   }
 
-  /** Whose directory it is. */
+  /** Returns the node that owns the data directory. */
   NodeId node();
 
-  /** The first start of a node comes so long behind the others'; no effect once it has started. */
+  /**
+   * Delays a node's first start by the given nanoseconds. Has no effect if it has already started.
+   */
   record StartsLate(NodeId node, long nanos) implements DirectoryFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -35,12 +37,13 @@ public sealed interface DirectoryFault extends Fault {
   }
 
   /**
-   * A copy of the directory is put back when the node has started so many times more: what a backup
-   * does that is restored too late. Within the budget, as an older copy.
+   * Restores an outdated backup of a data directory, provided that the group can tolerate the data
+   * loss.
    *
-   * @param starts between the copy and its return
-   * @param running whether the process runs while it is copied: then it holds what a process sees,
-   *     and otherwise what the disk has, and it is started until its counter is the highest
+   * @param starts the number of restarts between backup and restore
+   * @param running if true, copies the files as the running process sees them; if false, copies the
+   *     disk of the stopped node and restarts the restored copy until its restart counter overtakes
+   *     the original's
    */
   record CopyDirectory(NodeId node, int starts, boolean running) implements DirectoryFault {
     private static final long STEP_NANOS = 150_000_000;
@@ -90,7 +93,7 @@ public sealed interface DirectoryFault extends Fault {
         cluster.simulation().marks().hit(FaultMark.COPY_RETURNED);
         copy.into(cluster, slot);
         machine.hasAnOldCopy();
-        // identity 12: started often enough where nobody hears it, a copy has the higher counter
+        // Restarts that no peer observes give the copy the higher restart counter (identity 12).
         for (int unheard = running ? 0 : machine.lives() - before; unheard > 0; unheard--) {
           cluster.restart(slot);
           cluster.crash(slot);
@@ -101,9 +104,9 @@ public sealed interface DirectoryFault extends Fault {
   }
 
   /**
-   * Another directory, empty, starts under the node's name for so long; then its own is back. Both
-   * are living members' directories for who looks at the name only. Within the budget, as a lost
-   * disk.
+   * Runs a node on an empty data directory for the given nanoseconds, then restores its original
+   * directory. The node ID alone cannot distinguish the two replicas. Injected only if the group
+   * can tolerate a lost disk.
    */
   record Flip(NodeId node, long nanos) implements DirectoryFault {
     @Override

@@ -4,14 +4,14 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.simulation.FaultArea;
 
-/** The faults of a machine's disk. */
+/** Faults that make disk operations stall or fail. */
 public sealed interface DiskFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.DISK;
   }
 
-  /** A machine's disk completes no force for so long. */
+  /** Stalls every fsync on a machine for the given nanoseconds. */
   record DiskStall(NodeId node, long nanos) implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -20,7 +20,7 @@ public sealed interface DiskFault extends Fault {
     }
   }
 
-  /** A machine's next force fails; what it covered may look durable and is not. */
+  /** Fails a machine's next fsync. The affected data may remain readable without being durable. */
   record ForceFailure(NodeId node) implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -33,7 +33,7 @@ public sealed interface DiskFault extends Fault {
     }
   }
 
-  /** A machine's next write fails, and perhaps has written some of its sectors. */
+  /** Fails a machine's next write, possibly after some sectors were written. */
   record WriteFailure(NodeId node) implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -46,7 +46,9 @@ public sealed interface DiskFault extends Fault {
     }
   }
 
-  /** A machine's processes can open and make no file; then there are handles again. */
+  /**
+   * Exhausts a machine's file handles, so no file can be opened or created until the fault ends.
+   */
   record NoHandles(NodeId node) implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -59,7 +61,7 @@ public sealed interface DiskFault extends Fault {
     }
   }
 
-  /** A machine's disk has no room for another file or a longer one; then there is room again. */
+  /** Fills a machine's disk, so no file can be created or extended until the fault ends. */
   record DiskFull(NodeId node) implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {

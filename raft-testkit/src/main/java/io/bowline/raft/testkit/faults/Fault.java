@@ -5,8 +5,8 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.simulation.FaultArea;
 
 /**
- * Something that goes wrong, and what puts it right again. A record whose components say all of it,
- * so that it can be written down and strike again ({@link FaultSchedule}).
+ * A fault that can be injected into a simulated cluster and later undone. Each fault is a record
+ * fully described by its components, so a {@link FaultSchedule} can save and replay it.
  */
 public sealed interface Fault
     permits NetworkFault,
@@ -26,31 +26,33 @@ public sealed interface Fault
         TimingStorm,
         CalmFault {
   /**
-   * Lets it strike.
+   * Injects this fault.
    *
-   * @return its undo
+   * @return the action that ends the fault
    */
   Runnable strike(Cluster cluster);
 
-  /** Where it strikes. */
+  /** Returns the category of this fault. */
   FaultArea area();
 
-  /** A short name of what it is, as in {@link FaultSchedule}. */
+  /** Returns the name of the fault type, as written in a {@link FaultSchedule}. */
   default String kind() {
     return getClass().getSimpleName();
   }
 
-  /** Cuts one node off from all others and from clients. */
+  /** Returns a fault that partitions a node from all other nodes and clients. */
   static Fault isolate(NodeId node) {
     return new NetworkFault.Isolate(node);
   }
 
-  /** Kills a process; its machine keeps what it wrote. Undone by a restart. */
+  /** Returns a fault that kills a process without losing written data. Undone by a restart. */
   static Fault crash(NodeId node) {
     return new NodeFault.Crash(node);
   }
 
-  /** Cuts a machine's power; of what was not synced nothing survives. Undone by a restart. */
+  /**
+   * Returns a fault that cuts a machine's power and loses all unsynced data. Undone by a restart.
+   */
   static Fault powerCut(NodeId node) {
     return new NodeFault.PowerCut(node, 0);
   }

@@ -11,14 +11,15 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * Draws the faults of a seed: which kinds are on (swarm: a constant mix of all masks bugs), each in
- * its own rhythm, and its own victims. The strengths stand in docs/development.md.
+ * Generates a run's faults from its seed. Each seed enables a random subset of the fault kinds,
+ * each with its own frequency and targets. This is swarm testing: enabling every kind in every run
+ * would hide bugs. See docs/development.md.
  */
 final class FaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
 
-  /** Longer than any run: such a fault ends when everything is healed. */
+  /** A duration longer than any run, for faults that last until the final healing. */
   static final long WHOLE_RUN = 3_600 * SECOND;
 
   private final Simulation simulation;
@@ -159,6 +160,10 @@ final class FaultGenerator {
     return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
   }
 
+  /**
+   * If enabled, injects faults repeatedly. The mean interval is in nanoseconds; the bounds on each
+   * fault's duration are in seconds.
+   */
   void plague(boolean on, long mean, Supplier<Fault> fault, double shortest, double longest) {
     if (on) {
       again(mean, fault, shortest, longest);
@@ -172,7 +177,7 @@ final class FaultGenerator {
         "nemesis",
         () -> {
           if (!nemesis.isStopped()) {
-            if (!cluster.calm().isQuiet()) { // those that are due then would come at one instant
+            if (!cluster.calm().isQuiet()) { // Deferring these faults would cause a burst.
               nemesis.strike(fault.get(), length(shortest, longest));
             }
             again(mean, fault, shortest, longest);
@@ -197,7 +202,10 @@ final class FaultGenerator {
     return random.logUniform((long) (shortest * SECOND), (long) (longest * SECOND));
   }
 
-  /** Uniform chance seldom hits the leader: half of the time it is meant. */
+  /**
+   * Picks a target node. Chooses the leader half of the time, because a uniform choice rarely
+   * would.
+   */
   NodeId anyNode() {
     int leader = cluster.leaderSlot();
     return leader >= 0 && random.nextBoolean() ? cluster.id(leader) : other();
@@ -221,7 +229,7 @@ final class FaultGenerator {
     }
     if (mode == 1) {
       someOthers(side, cluster.size());
-    } else if (mode == 2) { // a minority around the leader, or around any node
+    } else if (mode == 2) { // A minority that includes the chosen node.
       someOthers(side, Math.max(1, (cluster.size() - 1) / 2));
     }
     return new NetworkFault.Partition(side, !oneWay || outwards, !oneWay || !outwards);

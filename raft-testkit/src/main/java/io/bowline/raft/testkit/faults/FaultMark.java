@@ -4,19 +4,19 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** The rare events of the faults themselves, and of faults that meet. */
+/** Coverage points for individual faults and for combinations of faults. */
 public enum FaultMark implements Mark {
-  /** A fault struck while another one was on. */
+  /** A fault was injected while another was active. */
   FAULTS_OVERLAP(),
-  /** Four faults were on at once. */
+  /** Four faults were active at once. */
   FOUR_FAULTS_OVERLAP(),
-  /** A fault struck when nobody led. */
+  /** A fault was injected while there was no leader. */
   FAULT_WITHOUT_LEADER(FaultArea.NODE, FaultArea.NETWORK),
-  /** A fault struck within 100 ms of a start. */
+  /** A fault was injected within 100 ms of a node's restart. */
   FAULT_IN_RECOVERY_WINDOW(FaultArea.NODE),
   /** The leader's machine was suspended. */
   LEADER_SUSPENDED(FaultArea.CLOCK),
-  /** A node that had no room went on in the same life. */
+  /** A node ran out of disk space and kept running until space was available again. */
   ROOM_CAME_BACK(FaultArea.DISK),
   /** A disk was wiped. */
   DISK_WIPED(FaultArea.DISK),
@@ -24,34 +24,34 @@ public enum FaultMark implements Mark {
   DISK_RESTORED(FaultArea.DISK),
   /** A disk was replaced by another node's. */
   DISK_CLONED(FaultArea.DISK),
-  /** A proven block was damaged. */
+  /** A log block known to be durable was corrupted. */
   DISK_ROTTEN(FaultArea.DISK),
-  /** One copy of a ballot slot was damaged, and the other served. */
+  /** One of the two stored copies of the term and vote was corrupted. */
   BALLOT_COPY_ROTTEN(FaultArea.DISK),
-  /** A write went to another place while the node ran. */
+  /** A write landed at the wrong disk offset while the node was running. */
   WRITE_MISDIRECTED(FaultArea.DISK),
-  /** A leader died between the application of a client's command and its answer. */
+  /** A leader crashed after applying a client's command but before replying. */
   LEADER_DIED_UNANSWERED(FaultArea.NODE),
-  /** And the client with it. */
+  /** Both the leader and the client crashed after a command was applied but before the reply. */
   BOTH_DIED_UNANSWERED(FaultArea.NODE),
-  /** A state machine stood in a call for longer than a call may take. */
+  /** A state machine blocked for longer than the proposal timeout. */
   APPLY_BLOCKED_PAST_DEADLINE(FaultArea.FOREIGN),
-  /** A state machine stood in a call for longer than any call of the run may take. */
+  /** A state machine blocked for longer than the longest client timeout. */
   APPLY_STOOD_PAST_ALL_DEADLINES(FaultArea.FOREIGN),
-  /** Nobody wrote, and reads waited at a leader for longer than a read may. */
+  /** In a read-only workload, reads were blocked at the leader past their deadline. */
   READS_OUTLAST_THEIR_DEADLINE(FaultArea.NODE),
-  /** A callback stood for longer than an election timeout. */
+  /** A callback blocked for longer than an election timeout. */
   CALLBACK_BLOCKED(FaultArea.FOREIGN),
   /** A command was committed while some state machine was slow. */
   COMMITTED_WHILE_APPLY_IS_SLOW(FaultArea.FOREIGN),
-  /** A copy of a directory was put back. */
+  /** An old copy of a data directory was restored. */
   COPY_RETURNED(FaultArea.DISK),
-  /** A directory was back after another one had started under its name. */
+  /** A node returned to its original data directory after running on an empty one. */
   DIRECTORY_FLIPPED(FaultArea.DISK),
-  /** A directory was emptied before its founding was complete. */
+  /** A data directory was erased before bootstrap completed. */
   WIPED_BEFORE_FOUNDING(FaultArea.DISK);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
   private final List<FaultArea> needs;
 
   FaultMark(FaultArea... needs) {

@@ -5,32 +5,35 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which faults strike and when: what a run has recorded, and what a run can be given. A regression
- * is kept as one of these, for a seed means another run as soon as one more number is drawn.
+ * A list of timed faults, which one run can record and another can replay. Regression tests should
+ * store a schedule, because any change in the use of random numbers changes the faults that a seed
+ * generates.
  *
- * @param strikes in the order of time
+ * @param strikes the fault injections in time order
  */
 public record FaultSchedule(List<Strike> strikes) {
   /**
-   * One fault.
+   * One fault injection.
    *
-   * @param atNanos when it strikes, ns of true time since the beginning of the run
-   * @param fault what goes wrong
-   * @param lengthNanos after which it is undone, unless the run heals everything before
+   * @param atNanos the injection time, in virtual nanoseconds since the run started
+   * @param fault the fault to inject
+   * @param lengthNanos the nanoseconds until the fault is undone, unless the cluster is healed
+   *     first
    */
   public record Strike(long atNanos, Fault fault, long lengthNanos) {
     /**
-     * Checks the times.
+     * Validates the times.
      *
-     * @throws IllegalArgumentException if one of them is negative
+     * @throws IllegalArgumentException if either time is negative
      */
     public Strike {
       if (atNanos < 0 || lengthNanos < 0) {
-        throw new IllegalArgumentException("times must not be negative: " + atNanos);
+        throw new IllegalArgumentException(
+            "times must not be negative: atNanos=" + atNanos + ", lengthNanos=" + lengthNanos);
       }
     }
 
-    /** As a line of {@link FaultSchedule#format}. */
+    /** Returns this injection as a line of {@link FaultSchedule#format}. */
     @Override
     public String toString() {
       return seconds(atNanos) + " for " + seconds(lengthNanos) + " " + FaultTextCodec.format(fault);
@@ -42,13 +45,13 @@ public record FaultSchedule(List<Strike> strikes) {
     strikes = List.copyOf(strikes);
   }
 
-  /** No fault at all. */
+  /** Returns an empty schedule. */
   public static FaultSchedule none() {
     return new FaultSchedule(List.of());
   }
 
   /**
-   * One line for each strike, such as {@code 12.345678s for 2.5s Partition side=n1,n2 out=true
+   * Formats one line per fault, such as {@code 12.345678s for 2.5s Partition side=n1,n2 out=true
    * in=false}.
    */
   public String format() {
@@ -60,9 +63,9 @@ public record FaultSchedule(List<Strike> strikes) {
   }
 
   /**
-   * Reads what {@link #format} writes; empty lines and lines that begin with {@code #} say nothing.
+   * Parses the output of {@link #format}, ignoring blank lines and lines that start with {@code #}.
    *
-   * @throws IllegalArgumentException naming the line that says something else
+   * @throws IllegalArgumentException if a line is malformed; the message quotes the line
    */
   public static FaultSchedule parse(String text) {
     List<Strike> strikes = new ArrayList<>();
@@ -83,7 +86,7 @@ public record FaultSchedule(List<Strike> strikes) {
   private static Strike parseStrike(String line) {
     String[] parts = line.split(" ", 4);
     if (parts.length < 4 || !parts[1].equals("for")) {
-      throw new IllegalArgumentException("a strike reads '1.5s for 2s Fault name=value ...'");
+      throw new IllegalArgumentException("expected the form '1.5s for 2s Fault name=value ...'");
     }
     return new Strike(nanos(parts[0]), FaultTextCodec.parse(parts[3]), nanos(parts[2]));
   }
@@ -94,7 +97,7 @@ public record FaultSchedule(List<Strike> strikes) {
 
   private static long nanos(String seconds) {
     if (!seconds.endsWith("s")) {
-      throw new IllegalArgumentException(seconds + " is no time in seconds, such as 2.5s");
+      throw new IllegalArgumentException(seconds + " is not a time in seconds, such as 2.5s");
     }
     return new BigDecimal(seconds.substring(0, seconds.length() - 1))
         .movePointRight(9)

@@ -12,11 +12,14 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** A fault as text and back, by the names of its components: a new fault needs nothing here. */
+/**
+ * Converts faults to and from text. It reflects on record components, so new faults need no code
+ * here.
+ */
 final class FaultTextCodec {
   private FaultTextCodec() {}
 
-  /** Such as {@code Partition side=n1,n2 out=true in=false}. */
+  /** Formats a fault, for example as {@code Partition side=n1,n2 out=true in=false}. */
   static String format(Fault fault) {
     StringBuilder text = new StringBuilder(fault.kind());
     for (RecordComponent component : fault.getClass().getRecordComponents()) {
@@ -26,7 +29,7 @@ final class FaultTextCodec {
     return text.toString();
   }
 
-  /** Whether all the machines that it names are there: a shrunk run may have fewer. */
+  /** Returns whether all of the fault's targets exist. Shrinking may have removed some. */
   static boolean fits(Fault fault, Cluster cluster) {
     for (RecordComponent component : fault.getClass().getRecordComponents()) {
       Object value = value(component, fault);
@@ -54,7 +57,7 @@ final class FaultTextCodec {
         : String.valueOf(value);
   }
 
-  /** What {@link #format} has written. */
+  /** Parses the output of {@link #format}. */
   static Fault parse(String text) {
     String[] parts = text.split(" ", -1);
     Class<?> type = type(parts[0]);
@@ -62,7 +65,7 @@ final class FaultTextCodec {
     for (String part : Arrays.asList(parts).subList(1, parts.length)) {
       int at = part.indexOf('=');
       if (at < 0) {
-        throw new IllegalArgumentException("'" + part + "' is no name=value");
+        throw new IllegalArgumentException("'" + part + "' is not of the form name=value");
       }
       values.put(part.substring(0, at), part.substring(at + 1));
     }
@@ -77,7 +80,7 @@ final class FaultTextCodec {
         }
       }
     }
-    throw new IllegalArgumentException("there is no fault " + kind);
+    throw new IllegalArgumentException("unknown fault " + kind);
   }
 
   private static Fault make(Class<?> type, Map<String, String> values) {
@@ -88,21 +91,21 @@ final class FaultTextCodec {
       String name = components[i].getName();
       String value = values.remove(name);
       if (value == null) {
-        throw new IllegalArgumentException(type.getSimpleName() + " needs " + name);
+        throw new IllegalArgumentException(type.getSimpleName() + " needs the field " + name);
       }
       types[i] = components[i].getType();
       arguments[i] = read(types[i], value);
     }
     if (!values.isEmpty()) {
       throw new IllegalArgumentException(
-          type.getSimpleName() + " has no " + String.join(", ", values.keySet()));
+          type.getSimpleName() + " has no field " + String.join(", ", values.keySet()));
     }
     try {
       return (Fault) type.getDeclaredConstructor(types).newInstance(arguments);
     } catch (InvocationTargetException e) {
       throw new IllegalArgumentException(String.valueOf(e.getCause()), e);
     } catch (ReflectiveOperationException e) {
-      throw new LinkageError("a fault that cannot be made: " + type, e);
+      throw new LinkageError("cannot instantiate the fault " + type, e);
     }
   }
 
@@ -135,7 +138,7 @@ final class FaultTextCodec {
         return constant;
       }
     }
-    throw new IllegalArgumentException(value + " is no " + type.getSimpleName());
+    throw new IllegalArgumentException(value + " is not a valid " + type.getSimpleName());
   }
 
   private static boolean bool(String value) {

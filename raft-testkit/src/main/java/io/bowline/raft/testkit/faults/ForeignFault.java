@@ -14,9 +14,9 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.Thrown;
 
 /**
- * The faults of an embedder's code: state machine, codecs, listener, sink of figures, callbacks and
- * their executor. Its damage is bounded to the one call, or, where {@code apply} throws, to this
- * node with its true reason.
+ * Faults in user code: the state machine, codecs, listener, metrics sink, callbacks and callback
+ * executor. A failure must affect only the call concerned. If {@code apply} throws, only that node
+ * may halt, and it must report the real cause.
  */
 public sealed interface ForeignFault extends Fault {
   @Override
@@ -24,13 +24,13 @@ public sealed interface ForeignFault extends Fault {
     return FaultArea.FOREIGN;
   }
 
-  /** On which machine. */
+  /** Returns the target node. */
   NodeId node();
 
   /**
-   * The next calls at a seam throw.
+   * Makes the next calls to an extension point throw.
    *
-   * @param times so many of them
+   * @param times the number of calls affected
    */
   record ForeignThrows(NodeId node, Seam seam, Thrown what, int times) implements ForeignFault {
     @Override
@@ -42,9 +42,9 @@ public sealed interface ForeignFault extends Fault {
   }
 
   /**
-   * The next calls at a seam leave their thread interrupted.
+   * Makes the next calls to an extension point leave their thread interrupted.
    *
-   * @param times so many of them
+   * @param times the number of calls affected
    */
   record ForeignInterrupts(NodeId node, Seam seam, int times) implements ForeignFault {
     @Override
@@ -56,9 +56,9 @@ public sealed interface ForeignFault extends Fault {
   }
 
   /**
-   * The executor of callbacks refuses tasks.
+   * Makes the callback executor reject its next tasks.
    *
-   * @param times the next so many
+   * @param times the number of tasks to reject
    */
   record ExecutorRejects(NodeId node, int times) implements ForeignFault {
     @Override
@@ -70,10 +70,10 @@ public sealed interface ForeignFault extends Fault {
   }
 
   /**
-   * The next call of the state machine, or of a listener or callback, comes back only after so
-   * long; what it does is seen then.
+   * Blocks the next call to user code for the given nanoseconds, occupying one thread of its stage.
+   * The call takes effect when it unblocks.
    *
-   * @param inCallback whether it is one of the callback stage
+   * @param inCallback true to block a listener or callback, false to block the state machine
    */
   record ForeignBlocks(NodeId node, boolean inCallback, long nanos) implements ForeignFault {
     @Override
@@ -85,7 +85,7 @@ public sealed interface ForeignFault extends Fault {
         return () -> {};
       }
       Marks marks = cluster.simulation().marks();
-      if (inCallback) { // the callers of other calls are told all the same
+      if (inCallback) { // Other calls must still complete.
         marks.hitIf(nanos > machine.settings().electionTimeoutNanos(), FaultMark.CALLBACK_BLOCKED);
       } else {
         boolean late = nanos > ServedGroup.PROPOSAL_TIMEOUT.toNanos();
@@ -108,7 +108,7 @@ public sealed interface ForeignFault extends Fault {
     return !cluster.isHealed() && world.stage(Stage.APPLY).stands();
   }
 
-  /** The state machine takes so long for whatever it is given, be it a batch or a query. */
+  /** Makes the state machine take the given nanoseconds for each batch or query. */
   record SlowApply(NodeId node, long nanos) implements ForeignFault {
     @Override
     public Runnable strike(Cluster cluster) {

@@ -7,13 +7,16 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A node that takes no part until its leader's log begins behind all that it has. The leader's
- * embedder sees to that.
+ * Keeps a node out of replication until it needs a snapshot. Meanwhile the leader is made to write
+ * entries and compact its log past the node's last index.
  */
 final class LaggingFollowerScenario {
   private static final long LOOK_NANOS = 100_000_000;
 
-  /** The group stands, or has no room: then there will be none. */
+  /**
+   * The time after which the scenario gives up, because a stalled group or a full disk prevents
+   * snapshots.
+   */
   private static final long PATIENCE_NANOS = 10_000_000_000L;
 
   private final Cluster cluster;
@@ -30,7 +33,10 @@ final class LaggingFollowerScenario {
     this.endsAt = cluster.simulation().now() + PATIENCE_NANOS;
   }
 
-  /** Whether the group goes on without that node, of which no other one is left behind now. */
+  /**
+   * Returns whether the group has a quorum without this member, and no node is already being made
+   * to lag.
+   */
   private static boolean isPossible(Cluster cluster, int slot) {
     return cluster.nodes().stream().noneMatch(node -> node.armed().awaitsTransfer())
         && !cluster.protocol().foundings().staysOut(slot)
@@ -41,10 +47,11 @@ final class LaggingFollowerScenario {
   }
 
   /**
-   * Its process is down, if that is possible. Whoever starts it earlier ends that.
+   * Crashes the node if the group can spare it. The scenario ends early if something else restarts
+   * the node.
    *
-   * @param armed arms it for the snapshot that comes
-   * @return does nothing: it ends by itself, when there is something to receive
+   * @param armed sets up the fault for the coming snapshot transfer
+   * @return a no-op, because the scenario ends itself once the node needs a snapshot
    */
   static Runnable down(Cluster cluster, int slot, Runnable armed) {
     if (isPossible(cluster, slot)) {
@@ -55,7 +62,10 @@ final class LaggingFollowerScenario {
     return () -> {};
   }
 
-  /** The same, but that it runs and hears nobody; some may still hear it. */
+  /**
+   * Like {@link #down}, but blocks the node's incoming messages, and optionally its outgoing ones,
+   * instead of crashing it.
+   */
   static Runnable alone(Cluster cluster, int slot, boolean isHeard, Runnable armed) {
     if (isPossible(cluster, slot)) {
       armed.run();
@@ -74,7 +84,7 @@ final class LaggingFollowerScenario {
   private void look() {
     if (cluster.isHealed() || (isDown && cluster.node(slot).isUp())) {
       cluster.disarm(slot);
-      return; // somebody else has ended it
+      return; // The node was healed or restarted elsewhere.
     }
     int leader = cluster.leaderSlot();
     long last = cluster.protocol().node(slot).durable().log().last();

@@ -8,10 +8,8 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 
 /**
- * Scripts around those that lead or would lead: an old leader with more entries than the new one,
- * one whose clock stands still while it is cut off, three in a row that write at the same indexes,
- * and a voter that is asked twice in one term. Like {@link StormFault} they look for the leader
- * when they strike.
+ * Multi-step fault scenarios aimed at leaders and candidates. Like {@link StormFault}, they look up
+ * the current leader at injection time.
  */
 sealed interface LeaderStorm extends Fault {
   @Override
@@ -20,12 +18,11 @@ sealed interface LeaderStorm extends Fault {
   }
 
   /**
-   * A leader is cut off from the other nodes, not from its clients, until another leads and has
-   * committed a little; it comes back with a longer log of an older term, in half of the storms
-   * while the new leader is down (§5.4.1).
+   * Partitions the leader from its peers, but not from clients, until a new leader has had time to
+   * commit. The old leader then rejoins with a longer log from an older term (§5.4.1).
    *
-   * @param kills whether the new leader dies before the old one is back
-   * @param leadNanos for how long the new one leads before that
+   * @param kills whether the new leader crashes before the old one rejoins
+   * @param leadNanos how long the new leader serves first
    */
   record LongTail(boolean kills, long leadNanos) implements LeaderStorm {
     private static final long LOOK_NANOS = 20_000_000;
@@ -107,14 +104,14 @@ sealed interface LeaderStorm extends Fault {
   }
 
   /**
-   * The leader's clock stands still while its process runs, with as few others as make no quorum:
-   * by its clock it leads for ever, so that nothing but the confirming round keeps its reads from
-   * being stale (thesis §6.4). The paths open before its clock goes on.
+   * Freezes the running leader's clock and partitions it into a minority. Its timeouts never
+   * expire, so only the heartbeat round that confirms leadership prevents stale reads (thesis
+   * §6.4). The partition heals before the clock resumes.
    *
-   * @param nanos how long the clock stands
-   * @param answersLate whether the answers to its last rounds are on their way until the paths
-   *     open: reads that came meanwhile must not be confirmed by them
-   * @param order decides which node is left with it
+   * @param nanos how long the clock is frozen
+   * @param answersLate whether replies to the last heartbeats are delayed until the partition
+   *     heals; they must not confirm reads that arrived in the meantime
+   * @param order the seed that selects the minority
    */
   record StoodClock(long nanos, boolean answersLate, long order) implements LeaderStorm {
     private static final long ROUNDS_NANOS = 250_000_000;
@@ -140,7 +137,7 @@ sealed interface LeaderStorm extends Fault {
       return () -> {};
     }
 
-    /** The leader and others, less than a quorum together. */
+    /** Selects a random minority that includes the leader. */
     private boolean[] withIt(int size, int leader) {
       boolean[] withIt = new boolean[size];
       withIt[leader] = true;
@@ -184,13 +181,15 @@ sealed interface LeaderStorm extends Fault {
   }
 
   /**
-   * Three leaders write at the same indexes: the first one is cut off with its tail, the second one
-   * from the moment it leads, until a third one leads; then all meet. With the first leader on the
-   * second one's side its tail is overwritten twice; otherwise it may lead again, and entries of an
-   * older term take the place of newer ones (§5.4.2). Clients reach all of them.
+   * Makes three successive leaders write at the same indexes. The first is partitioned away with
+   * uncommitted entries, and the second as soon as it is elected. The partition heals after a third
+   * election. Clients reach all nodes throughout.
    *
-   * @param leadNanos for how long the third one leads before that
-   * @param order decides which node is left with the first two
+   * <p>If the first leader shares the second's partition, its log tail is overwritten twice.
+   * Otherwise it may be re-elected, so that entries of an older term replace newer ones (§5.4.2).
+   *
+   * @param leadNanos how long the third leader serves before the partition heals
+   * @param order the seed that selects the nodes partitioned with the first two leaders
    */
   record ThreeLeaders(long leadNanos, long order) implements LeaderStorm {
     @Override
@@ -204,7 +203,7 @@ sealed interface LeaderStorm extends Fault {
       return row::end;
     }
 
-    /** Cuts off one leader after the other. */
+    /** Partitions each successive leader from the majority. */
     private static final class Row implements SimulatedNetwork.Observer {
       private final Cluster cluster;
       private final int first;
@@ -220,7 +219,7 @@ sealed interface LeaderStorm extends Fault {
         this.first = first;
         this.storm = storm;
         this.random = new Prng(storm.order());
-        this.company = cluster.size() >= 5; // the others are a quorum without two
+        this.company = cluster.size() >= 5; // A quorum survives the loss of two nodes.
         this.side = new boolean[cluster.size()];
       }
 
@@ -233,7 +232,7 @@ sealed interface LeaderStorm extends Fault {
         cluster.network().observe(this);
       }
 
-      /** A new leader is known by the first thing it sends, which must not arrive everywhere. */
+      /** Detects a new leader by its first message, which must not reach every node. */
       @Override
       public void sent(int from, int to, Message message) {
         if (side[from] || from == leading || cluster.leaderSlot() != from || leaders == 3) {
@@ -270,14 +269,15 @@ sealed interface LeaderStorm extends Fault {
   }
 
   /**
-   * Two nodes that do not see each other ask all others for their vote in one term: these sleep
-   * until both would campaign. The voter dies as soon as its vote has left, and is asked by the
-   * other one when it is back (§5.2: a vote outlives its voter's process). In half of the storms
-   * the votes are lost with their voters.
+   * Tests that a vote survives a restart (§5.2). Two nodes are partitioned from each other, and the
+   * rest are paused until both are ready to campaign in the same term. Each voter crashes right
+   * after granting its vote, and the other candidate asks it after the restart. Half of the time,
+   * the vote replies are lost too.
    *
-   * @param sleepNanos longer than two election timeouts, so that both wait for a quorum
-   * @param downNanos how long a voter is dead
-   * @param order decides which nodes ask
+   * @param sleepNanos the length of the pause; above two election timeouts, so that both candidates
+   *     are waiting
+   * @param downNanos how long each voter stays down
+   * @param order the seed that selects the candidates
    */
   record SecondVote(long sleepNanos, long downNanos, long order) implements LeaderStorm {
     @Override
@@ -311,7 +311,7 @@ sealed interface LeaderStorm extends Fault {
       cluster.network().block(other, one, blocked);
     }
 
-    /** Kills the voter. */
+    /** Crashes each voter once, as soon as it grants a vote. */
     private static final class Voters implements SimulatedNetwork.Observer {
       private final Cluster cluster;
       private final int one;
@@ -346,7 +346,7 @@ sealed interface LeaderStorm extends Fault {
         long now = simulation.now();
         simulation.world(now, voter, "voted and dies", () -> cluster.crash(voter));
         simulation.world(now + downNanos, voter, "voter is back", () -> cluster.restart(voter));
-        if (losesVotes) { // then nobody wins, and both ask again
+        if (losesVotes) { // Neither candidate wins, so both retry.
           cluster.network().block(voter, asker, true);
           simulation.world(
               now + downNanos,
@@ -358,7 +358,7 @@ sealed interface LeaderStorm extends Fault {
     }
   }
 
-  /** Cuts the paths between that side and the other one, or opens them. */
+  /** Blocks or unblocks all links between the given nodes and the remaining nodes. */
   private static void block(Cluster cluster, boolean[] side, boolean blocked) {
     for (int from = 0; from < side.length; from++) {
       for (int to = 0; to < side.length; to++) {

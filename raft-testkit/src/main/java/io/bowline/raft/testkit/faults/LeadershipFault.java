@@ -9,63 +9,67 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SortedSet;
 
-/** Transfers, priorities and false hints: they move a leadership on purpose, or would. */
+/**
+ * Faults involving leadership transfers, priorities, leases and false reports that the leader has
+ * exited.
+ */
 public sealed interface LeadershipFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.OPERATOR;
   }
 
-  /** The target of a transfer, and the node that is asked. */
+  /** Selects the target of a leadership transfer and the node that receives the request. */
   enum Aim {
-    /** The leader is asked for another voter. */
+    /** Asks the leader to transfer leadership to another voter. */
     VOTER,
-    /** It is asked for the best one. */
+    /** Lets the leader choose the best successor. */
     BEST,
-    /** It is asked for any machine: itself, a learner, one that is no member. */
+    /** Targets a random machine, which may be the leader itself, a learner or a non-member. */
     ANY_MACHINE,
-    /** It is asked for an id that nobody has. */
+    /** Targets an unknown node ID. */
     NOBODY,
-    /** Any node is asked, for a voter. */
+    /** Sends the request to a random node, with a voter as the target. */
     AT_ANY_NODE
   }
 
-  /** The trouble in the middle of a hand-over. */
+  /** The fault injected during a leadership transfer. */
   enum Mishap {
-    /** Nothing. */
+    /** No fault is injected. */
     NONE,
-    /** A second transfer is asked for. */
+    /** A second transfer is requested. */
     SECOND_ONE,
     /** The successor's process is killed. */
     SUCCESSOR_DIES,
-    /** The leader's is. */
+    /** The leader's process is killed. */
     LEADER_DIES,
     /** The successor is cut off from the other nodes. */
     SUCCESSOR_CUT_OFF,
-    /** The leader is, and its clients still reach it. */
+    /** The leader is partitioned from the other nodes, but not from clients. */
     LEADER_CUT_OFF,
-    /** What the leader says to the successor arrives when the fault is over. */
+    /** Messages from the leader to the successor are delayed until the fault ends. */
     WORDS_LATE,
-    /** What the successor says to anybody does. */
+    /** Messages from the successor to all other nodes are delayed until the fault ends. */
     REQUESTS_LATE
   }
 
-  /** The weakness of a node that is preferred. */
+  /** The recurring fault of a node with a high leadership priority. */
   enum Vice {
-    /** Nothing. */
+    /** The node stays healthy. */
     NONE,
-    /** It is killed and started again and again. */
+    /** The node repeatedly crashes and restarts. */
     CRASH_LOOP,
-    /** It gets no turn again and again. */
+    /** The node's process pauses repeatedly. */
     PAUSES,
-    /** Its disk stalls again and again. */
+    /** The node's disk stalls repeatedly. */
     STALLS
   }
 
   /**
-   * An operator asks for a transfer.
+   * Requests a leadership transfer and injects a fault during it.
    *
-   * @param order decides the nodes, and at which word of the hand-over the mishap strikes
+   * @param order the seed that selects the nodes and when the fault occurs: immediately, at the
+   *     first {@code Release}, or at {@code TimeoutNow}
    */
   record Transfer(Aim aim, Mishap mishap, long order) implements LeadershipFault {
     @Override
@@ -75,9 +79,10 @@ public sealed interface LeadershipFault extends Fault {
   }
 
   /**
-   * A member gets that priority and keeps it; its vice lasts as long as the fault.
+   * Permanently sets a member's leadership priority, and disrupts that member repeatedly until the
+   * fault ends.
    *
-   * @param gapNanos between two attacks of the vice, each of which lasts for a third of it
+   * @param gapNanos the interval between disruptions, each of which lasts a third of the interval
    */
   record Prefer(NodeId node, int priority, Vice vice, long gapNanos) implements LeadershipFault {
     @Override
@@ -115,9 +120,9 @@ public sealed interface LeadershipFault extends Fault {
   }
 
   /**
-   * That node is cut off from the leader until it asks for pre-votes. Then all other followers are
-   * cut off from it too, and are started anew: only what a start keeps of a promise holds them
-   * back.
+   * Tests that a lease grant survives a restart. The given node is partitioned from the leader
+   * until it requests pre-votes. The other followers are then also partitioned from the leader and
+   * restarted, so only their earlier lease grants stop them from voting.
    */
   record StartInPromise(NodeId node) implements LeadershipFault {
     private static final int TIMEOUTS = 2;
@@ -136,7 +141,7 @@ public sealed interface LeadershipFault extends Fault {
         return () -> {};
       }
       ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, leader);
-      storm.keepWritersAway(true); // or its log would be too short for a vote
+      storm.keepWritersAway(true); // Writes would leave the candidate's log too short.
       storm.later(DRAIN_NANOS, () -> storm.cut(asker, true));
       storm.later(
           DRAIN_NANOS + TIMEOUTS * cluster.calm().patienceNanos(),
@@ -164,7 +169,7 @@ public sealed interface LeadershipFault extends Fault {
     }
   }
 
-  /** The transports of those nodes say that the leader is gone, whatever is true. */
+  /** Makes the given nodes' transports report that the leader has exited, even if it is running. */
   record FalseHint(SortedSet<NodeId> told) implements LeadershipFault {
     @Override
     public FaultArea area() {

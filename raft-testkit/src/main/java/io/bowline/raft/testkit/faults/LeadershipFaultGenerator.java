@@ -9,7 +9,7 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.util.TreeSet;
 
-/** Draws transfers, priorities and false hints; a part of {@link FaultGenerator}. */
+/** Generates leadership and lease faults for {@link FaultGenerator}. */
 final class LeadershipFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
 
@@ -88,7 +88,10 @@ final class LeadershipFaultGenerator {
         random.logUniform(SECOND, 6 * SECOND));
   }
 
-  /** To one node or a few, or to so many that they elect another one. */
+  /**
+   * Falsely reports the leader's exit to a random subset of nodes, or to all so that they elect a
+   * new leader.
+   */
   private Fault falseHint() {
     TreeSet<NodeId> told = new TreeSet<>();
     boolean toAll = random.nextInt(3) == 0;

@@ -30,7 +30,7 @@ final class LeadershipTransferScenario implements SimulatedNetwork.Observer {
     this.clock = new ScenarioFaultInjector(cluster, leader);
   }
 
-  /** Returns what ends it where it is. */
+  /** Starts the scenario and returns the action that aborts it. */
   static Runnable begin(Cluster cluster, LeadershipFault.Transfer fault) {
     if (cluster.leaderSlot() < 0) {
       return () -> {};
@@ -61,7 +61,7 @@ final class LeadershipTransferScenario implements SimulatedNetwork.Observer {
     }
   }
 
-  /** The leader itself if there is none. */
+  /** Returns a random voter other than the leader, or the leader if it is the only voter. */
   private int otherVoter() {
     Membership members = cluster.protocol().members().committed();
     List<Integer> others =

@@ -18,53 +18,52 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 
-/** Operators change the membership, and something goes wrong just then. */
+/** Membership changes combined with faults at critical moments. */
 public sealed interface MemberFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.OPERATOR;
   }
 
-  /** The ways in which a change is hindered. */
+  /** The fault injected during a membership change. */
   enum Trouble {
-    /** Nothing but what else strikes. */
+    /** No additional fault is injected. */
     NONE,
-    /** The leader dies when it has appended an entry of it, before that is committed. */
+    /** The leader crashes just after appending a membership entry, typically before it commits. */
     LEADER_DIES,
-    /** Or is cut off from the other nodes then. */
+    /** The leader is partitioned from its peers after appending a membership entry. */
     LEADER_IS_CUT_OFF,
-    /** Or reaches only the node under change from then on. */
+    /** After appending a membership entry, the leader can reach only the node being changed. */
     LEADER_REACHES_ONE,
-    /** The node under change dies then. */
+    /** The node being changed crashes after a membership entry is appended. */
     NODE_DIES,
-    /** Or loses its disk, within the budget. */
+    /** The node being changed loses its disk, if the group can tolerate the loss. */
     NODE_IS_WIPED,
-    /** Or its own disk stands still: it answers, and takes nothing. */
+    /** The disk of the node being changed stalls, so the node responds but persists nothing. */
     NODE_IS_SLOW,
-    /**
-     * It is down from the beginning: one that is added starts late, a removed one hears nothing.
-     */
+    /** The node being changed is down from the outset, so it joins late or misses its removal. */
     NODE_IS_AWAY,
-    /** It runs, and no other node reaches it. */
+    /** The node being changed runs but is partitioned from all other nodes. */
     NODE_IS_CUT_OFF,
-    /** Another member is down: the new voters may have no majority that lives. */
+    /** Another voter is unreachable, so the new configuration may lack a live majority. */
     OTHER_IS_AWAY,
-    /** A node that is removed starts from a copy of when it was a member. */
+    /** A removed node restarts from a backup taken while it was a member. */
     BACK_AS_COPY,
-    /** The operator cancels it. */
+    /** The operator cancels the change. */
     CANCELLED,
-    /** A second operator has read the same membership, and wants something else. */
+    /** A second operator requests a different change based on the same membership. */
     RIVAL,
-    /** A second one wants the same. */
+    /** A second operator requests the same change. */
     TWIN,
-    /** The operator has read an earlier membership. */
+    /** The request is based on an outdated membership. */
     STALE
   }
 
   /**
-   * An operator asks for a change of that kind, if one fits the membership.
+   * Requests a membership change, of the given kind if the current membership allows it.
    *
-   * @param order decides of whom, how patiently, whether forced, and when the trouble comes
+   * @param order the seed that selects the nodes, the timeout, whether the change is forced, and
+   *     the timing of the fault
    */
   record Change(MembershipChangeKind wish, Trouble trouble, long order) implements MemberFault {
     @Override
@@ -74,8 +73,8 @@ public sealed interface MemberFault extends Fault {
   }
 
   /**
-   * All nodes that start from now on run without pre-vote, or without check-quorum: those that were
-   * removed must disturb nobody all the same.
+   * Disables pre-vote, check-quorum or both on nodes that start from now on. Removed nodes must
+   * still not disrupt the group.
    */
   record Unguarded(boolean preVote, boolean checkQuorum) implements MemberFault {
     @Override
@@ -86,8 +85,9 @@ public sealed interface MemberFault extends Fault {
   }
 
   /**
-   * All voters but two become learners, and then the leader does: its last entry reaches nobody,
-   * and it starts anew with the longer log (thesis §4.2.2). Afterwards all are promoted again.
+   * Demotes all but two voters, then demotes the leader. The leader restarts before replicating the
+   * final membership entry, so it has a longer log than the only remaining voter (thesis §4.2.2).
+   * Afterwards all nodes are promoted again.
    */
   record LastOfTwo() implements MemberFault {
     @Override
@@ -97,10 +97,10 @@ public sealed interface MemberFault extends Fault {
   }
 
   /**
-   * One voter is away while all others are replaced, one after the other: it comes back to a group
-   * of which it knows nobody (identity 14).
+   * Partitions one voter away while all others are replaced in turn. It rejoins a group in which it
+   * knows no other member (identity 14).
    *
-   * @param order decides which one
+   * @param order the seed that selects the voter
    */
   record Exodus(long order) implements MemberFault {
     private static final long PAUSE_NANOS = 100_000_000L;

@@ -26,7 +26,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change of the membership with its trouble, from when an operator reads until all is undone.
+ * Runs a {@link MemberFault.Change}: reads the membership, requests a change, injects the fault and
+ * later undoes it.
  */
 final class MembershipChangeScenario {
   private static final long MILLI = 1_000_000L;
@@ -44,7 +45,10 @@ final class MembershipChangeScenario {
     this.random = random;
   }
 
-  /** Returns what ends the trouble; the operator goes on until he knows his outcome. */
+  /**
+   * Starts the scenario and returns the action that ends the fault. That action does not stop the
+   * operator's retries.
+   */
   static Runnable begin(Cluster cluster, MembershipChangeKind kind, Trouble trouble, Prng random) {
     MembershipChangeScenario change = new MembershipChangeScenario(cluster, random);
     MemberIncarnations.Committed read = cluster.operators().read();
@@ -85,7 +89,10 @@ final class MembershipChangeScenario {
     }
   }
 
-  /** Where the group has no learner to promote, or no machine to add, something else is done. */
+  /**
+   * Generates a change, falling back to another kind if there is no learner to promote or machine
+   * to add.
+   */
   private MembershipChangeGenerator draw(
       MemberIncarnations.Committed read, MembershipChangeKind kind) {
     MembershipChangeGenerator draw =
@@ -141,7 +148,7 @@ final class MembershipChangeScenario {
     }
   }
 
-  /** An operator who has removed the wrong one. */
+  /** Tries to add a removed replica again, as an operator might after removing the wrong node. */
   private void addRemoved() {
     MemberIncarnations.Committed read = cluster.operators().read();
     if (read != null) {
@@ -161,7 +168,10 @@ final class MembershipChangeScenario {
     ask(read, draw.changes(), false);
   }
 
-  /** At the first, second or third entry of it; a wish that has fewer is spared. */
+  /**
+   * Runs the action at a randomly chosen one of the change's up to three membership entries, if
+   * that entry is ever appended.
+   */
   private void atAppend(OperatorRequest errand, Consumer<MembershipAt> strikes) {
     RequestedMembershipChange wish = errand.wish();
     int entries = (wish.newcomers().isEmpty() ? 0 : 1) + (wish.concernsVoters() ? 2 : 0);
@@ -216,7 +226,9 @@ final class MembershipChangeScenario {
     undone.add(storm::end);
   }
 
-  /** The leader has to miss it before it is asked. */
+  /**
+   * Isolates another voter and delays the request, so that the leader can notice the outage first.
+   */
   private void otherIsAway(MemberIncarnations.Committed read, OperatorRequest errand, int node) {
     List<Integer> others =
         ReferenceQuorum.incoming(read.membership()).stream()
@@ -245,7 +257,9 @@ final class MembershipChangeScenario {
     }
   }
 
-  /** Of each voter that is to go; the copy is put back a little after its removal. */
+  /**
+   * Copies the disk of each member being removed, and restores the copy shortly after the removal.
+   */
   private void copyAll(MemberIncarnations.Committed read, OperatorRequest errand) {
     for (Member voter : read.membership().members()) {
       int slot = Names.slot(voter.id());

@@ -7,11 +7,11 @@ import io.bowline.raft.testkit.simulation.Prng;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Draws what operators do to the membership; a part of {@link FaultGenerator}. */
+/** Generates membership changes and their faults for {@link FaultGenerator}. */
 final class MembershipFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
 
-  /** What changes the voters stands twice. */
+  /** The kinds to choose from. The main voter changes are listed twice to double their weight. */
   private static final List<MembershipChangeKind> KINDS =
       Stream.concat(
               Stream.of(MembershipChangeKind.values()),
@@ -22,7 +22,10 @@ final class MembershipFaultGenerator {
                   MembershipChangeKind.REPLACE))
           .toList();
 
-  /** The last one spares most wishes: it strikes those that remove somebody, within the budget. */
+  /**
+   * Faults with extra weight. {@code BACK_AS_COPY} needs it because it applies only to removals,
+   * and only if the data loss is tolerable.
+   */
   private static final List<Trouble> OFTEN = List.of(Trouble.LEADER_DIES, Trouble.BACK_AS_COPY);
 
   private final FaultGenerator mix;

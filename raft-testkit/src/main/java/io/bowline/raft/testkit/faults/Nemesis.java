@@ -15,17 +15,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets faults strike, writes down what struck and undoes it when its time has come: those that are
- * given, or those that {@link FaultGenerator} draws.
+ * The fault injector of a run. It injects faults from a given schedule or from {@link
+ * FaultGenerator}, records them, and undoes each when it expires. Owned by the simulation thread.
  */
 public final class Nemesis {
-  /** What lasts longer is a property of the run, and no fault among others. */
+  /**
+   * Faults at least this long are permanent conditions of the run, and do not count as overlapping
+   * faults.
+   */
   private static final long WHOLE_RUN = 3_600_000_000_000L;
 
-  /** A run of that length may have two calm phases. */
+  /** A run longer than this may have two fault-free phases. */
   private static final long TWO_PHASES = 25_000_000_000L;
 
-  /** Of a calm phase, the settling included, in the largest election timeouts. */
+  /**
+   * The minimum length of a fault-free phase, including settling, in multiples of the longest
+   * election timeout.
+   */
   private static final long LEAST_TIMEOUTS = 5;
 
   private static final long MOST_TIMEOUTS = 8;
@@ -41,10 +47,10 @@ public final class Nemesis {
   private int on;
 
   /**
-   * The faults of one run.
+   * Creates the fault injector for one run.
    *
-   * @param areas in which faults may strike
-   * @param given exactly these strike; {@code null} draws them
+   * @param areas the enabled fault areas
+   * @param given the faults to inject, or {@code null} to generate them from the seed
    */
   public Nemesis(Cluster cluster, Set<FaultArea> areas, @Nullable FaultSchedule given) {
     this.simulation = cluster.simulation();
@@ -53,17 +59,17 @@ public final class Nemesis {
     this.given = given;
   }
 
-  /** How often each kind of fault struck. */
+  /** Returns the number of injections per fault kind. */
   public Map<String, Long> struck() {
     return struck;
   }
 
-  /** What struck and when, to be given to another run. */
+  /** Returns the faults injected so far, as a schedule that another run can replay. */
   public FaultSchedule schedule() {
     return new FaultSchedule(strikes);
   }
 
-  /** Lets strike what is given, or draws which kinds of faults this seed has. */
+  /** Schedules the given or generated faults for a run of the given length. */
   public void begin(Duration length) {
     if (given == null) {
       new FaultGenerator(simulation, cluster, this).begin();
@@ -83,7 +89,10 @@ public final class Nemesis {
     }
   }
 
-  /** Each run has one, and most of the longer ones have two; no fault is drawn differently. */
+  /**
+   * Schedules one fault-free phase, or up to two in a long run. Uses its own random stream, so that
+   * it does not disturb fault generation.
+   */
   private void drawCalm(long runNanos) {
     Prng random = simulation.random("calm");
     long patience = cluster.calm().patienceNanos();
@@ -96,7 +105,7 @@ public final class Nemesis {
     }
   }
 
-  /** No further fault strikes; those that are on are undone when their time comes. */
+  /** Stops injecting faults. Active faults are still undone when they expire. */
   public void stop() {
     stopped = true;
   }
@@ -122,7 +131,10 @@ public final class Nemesis {
     return areas.contains(area);
   }
 
-  /** Now, if its area is on and its machines are there; behind a calm if there is one. */
+  /**
+   * Injects a fault if its area is enabled and its targets exist. During a fault-free phase, defers
+   * it until the phase ends.
+   */
   void strike(Fault fault, long length) {
     if (stopped || !areas.contains(fault.area()) || !FaultTextCodec.fits(fault, cluster)) {
       return;
@@ -151,9 +163,11 @@ public final class Nemesis {
     }
   }
 
-  /** Ends what is on; what lasts for the whole run goes on behind it. */
+  /**
+   * Starts a fault-free phase by ending all active faults. Permanent faults resume after the phase.
+   */
   private void beCalm(Fault calm, long length) {
-    Runnable over = calm.strike(cluster); // first, so that no undo strikes
+    Runnable over = calm.strike(cluster); // First, so that undo actions inject nothing.
     List<UnderWay> ended = List.copyOf(underWay);
     ended.forEach(UnderWay::end);
     for (UnderWay one : ended) {
@@ -164,7 +178,7 @@ public final class Nemesis {
     simulation.world(simulation.now() + length, -1, "calm is over", over);
   }
 
-  /** A fault that has struck. */
+  /** An injected fault and its undo action. */
   private final class UnderWay {
     private final Fault fault;
     private final boolean counts;

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** The faults between machines. */
+/** Faults in the network between machines. */
 public sealed interface NetworkFault extends Fault {
   @Override
   default FaultArea area() {
@@ -20,12 +20,12 @@ public sealed interface NetworkFault extends Fault {
   }
 
   /**
-   * A member says something that cannot be: in one of its next messages a number is another one.
-   * The receiver must neither believe it nor end because of it.
+   * Replaces a number in one of a member's next messages with an impossible value. The receiver
+   * must neither accept the value nor halt.
    *
-   * @param skips so many of its messages before it
-   * @param number which of the message's numbers, counted round
-   * @param value in its place; of an {@code int} its largest
+   * @param skips the number of messages to leave unchanged first
+   * @param number the index of the numeric field, modulo the number of such fields
+   * @param value the replacement, capped at the maximum for an {@code int} field
    */
   record AbsurdNumber(NodeId node, int skips, int number, long value) implements NetworkFault {
     @Override
@@ -35,7 +35,7 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** One node against all. */
+  /** Partitions one node from all other nodes and clients. */
   record Isolate(NodeId node) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -44,11 +44,11 @@ public sealed interface NetworkFault extends Fault {
   }
 
   /**
-   * Some nodes on one side, the rest and all clients on the other.
+   * Partitions some nodes from the remaining nodes and all clients, in one or both directions.
    *
-   * @param side a part of the nodes
-   * @param out whether the side's messages to the rest are lost
-   * @param in whether the rest's messages to the side are
+   * @param side the nodes to separate
+   * @param out whether their outgoing messages are dropped
+   * @param in whether their incoming messages are dropped
    */
   record Partition(SortedSet<NodeId> side, boolean out, boolean in) implements NetworkFault {
     @Override
@@ -78,7 +78,9 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** All nodes see one node in the middle; it alone belongs to both majorities. */
+  /**
+   * Splits the nodes into two sides that can both reach the {@code middle} node but not each other.
+   */
   record Bridge(NodeId middle, SortedSet<NodeId> side) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -101,12 +103,12 @@ public sealed interface NetworkFault extends Fault {
   }
 
   /**
-   * Swizzle-clog: paths of some nodes are clogged one after the other and opened again in another
-   * order (FoundationDB's best bug finder).
+   * Blocks the links of some nodes one by one and unblocks them in a different order
+   * (FoundationDB's swizzle-clogging).
    *
-   * @param side whose paths
-   * @param stepNanos between one path and the next
-   * @param order decides which is next
+   * @param side the nodes whose links are affected
+   * @param stepNanos the mean time between link changes
+   * @param order the seed that determines the sequence of links
    */
   record Swizzle(SortedSet<NodeId> side, long stepNanos, long order) implements NetworkFault {
     @Override
@@ -158,7 +160,7 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** One path becomes slower by a factor. */
+  /** Multiplies the latency of a link, in one direction, by the given factor. */
   record SlowPath(NodeId from, NodeId to, int factor) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -169,7 +171,10 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** The messages from one node to another vanish, and no keep-alive tells; then a reset does. */
+  /**
+   * Silently drops messages from one node to another, undetected by keep-alives. The connection is
+   * reset when the fault ends.
+   */
   record HalfOpen(NodeId from, NodeId to) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -180,7 +185,10 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Each send of a node to another one fails with that probability, and the connection lives. */
+  /**
+   * Fails each of a node's sends with the given probability. The transport reports the failure and
+   * the connection stays open.
+   */
   record SendsFail(NodeId node, double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -190,7 +198,7 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Nobody can open a new connection to a node. */
+  /** Makes a node refuse new connections. */
   record Refusing(NodeId node) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -201,8 +209,8 @@ public sealed interface NetworkFault extends Fault {
   }
 
   /**
-   * All messages of a node are held, those under way too. They arrive when it is over, whoever
-   * lives then.
+   * Holds a node's outgoing messages, including those in flight. They are delivered when the fault
+   * ends, even if nodes have restarted since.
    */
   record Held(NodeId node) implements NetworkFault {
     @Override
@@ -213,7 +221,7 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Each message is lost with that probability, where connections keep no order. */
+  /** Drops each message with the given probability. Applies only to unordered networks. */
   record Loss(double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -222,7 +230,10 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Each message comes again, up to 30 s later, likewise. */
+  /**
+   * With the given probability, delivers a message again up to 30 s later. Applies only to
+   * unordered networks.
+   */
   record Duplicates(double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -231,7 +242,10 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Each message comes again up to 60 s later, whatever became of its sender. */
+  /**
+   * With the given probability, delivers a message again up to 60 s later, even if its sender has
+   * crashed. Applies only to unordered networks.
+   */
   record Stale(double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -240,7 +254,7 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Each send breaks its connection with that probability. */
+  /** Resets the connection on each send with the given probability. */
   record Resets(double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -249,7 +263,9 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** One to eight bits of a message flip: it must be dropped. */
+  /**
+   * With the given probability, flips one to eight bits of a message. A checksum must reject it.
+   */
   record Corruption(double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {

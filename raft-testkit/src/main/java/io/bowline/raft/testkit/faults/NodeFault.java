@@ -5,7 +5,7 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Simulation;
 
-/** The faults of processes and of the machines they run on. */
+/** Process crashes, pauses and power failures. */
 public sealed interface NodeFault extends Fault {
   @Override
   default FaultArea area() {
@@ -22,10 +22,11 @@ public sealed interface NodeFault extends Fault {
   }
 
   /**
-   * Kills a process around one of its next changes to the disk, and perhaps the power with it.
+   * Kills a process during an upcoming disk operation, optionally with a power cut.
    *
-   * @param changes how many it may still do
-   * @param survival of each unsynced sector, if the power goes too; otherwise {@link Double#NaN}
+   * @param changes the number of disk modifications until the crash
+   * @param survival the probability that an unsynced sector survives the power cut, or {@link
+   *     Double#NaN} for no power cut
    */
   record CrashInCall(NodeId node, int changes, double survival) implements NodeFault {
     @Override
@@ -36,7 +37,7 @@ public sealed interface NodeFault extends Fault {
     }
   }
 
-  /** Cuts a machine's power; each unsynced sector survives with that probability. */
+  /** Cuts a machine's power. Each unsynced sector survives with the given probability. */
   record PowerCut(NodeId node, double survival) implements NodeFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -46,9 +47,9 @@ public sealed interface NodeFault extends Fault {
   }
 
   /**
-   * The power goes, comes back, and goes again in the middle of the recovery.
+   * Cuts a machine's power, restarts it, and cuts the power again during recovery.
    *
-   * @param changes how many the recovery may do before
+   * @param changes the number of disk modifications until the second power cut
    */
   record DoublePowerCut(NodeId node, int changes, double survival) implements NodeFault {
     @Override
@@ -74,7 +75,10 @@ public sealed interface NodeFault extends Fault {
     }
   }
 
-  /** Cuts the power of one machine after the other; each is back before the last one goes. */
+  /**
+   * Cuts the power of each machine in turn. Each stays down for 1.5 gaps, so consecutive outages
+   * overlap.
+   */
   record RollingPowerCuts(long gapNanos, double survival) implements NodeFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -89,7 +93,10 @@ public sealed interface NodeFault extends Fault {
     }
   }
 
-  /** Stops a process for so long; its clock goes on, and what comes meanwhile comes in a burst. */
+  /**
+   * Pauses a process for the given nanoseconds. Its clock keeps running, and queued events arrive
+   * in a burst afterwards.
+   */
   record Pause(NodeId node, long nanos) implements NodeFault {
     @Override
     public Runnable strike(Cluster cluster) {

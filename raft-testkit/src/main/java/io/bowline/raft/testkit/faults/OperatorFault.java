@@ -14,14 +14,14 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import java.util.List;
 
-/** The steps of an operator, each correct, and at the wrong moment. */
+/** Valid operator actions performed at inconvenient moments. */
 public sealed interface OperatorFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.OPERATOR;
   }
 
-  /** A node is closed in order, and opened again. */
+  /** Shuts a node down gracefully, and restarts it when the fault ends. */
   record Stop(NodeId node) implements OperatorFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -34,7 +34,7 @@ public sealed interface OperatorFault extends Fault {
     }
   }
 
-  /** A node is a learner for a while (§6), and a voter again. */
+  /** Demotes a voter to a learner (§6), and promotes it again when the fault ends. */
   record Demote(NodeId node) implements OperatorFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -58,8 +58,8 @@ public sealed interface OperatorFault extends Fault {
   }
 
   /**
-   * A leader is cut off from the other nodes, and is asked at that instant to move a member to
-   * another address. It is back when another one leads, who overwrites that entry (§6).
+   * Partitions the leader from its peers and immediately asks it to change a member's address. The
+   * partition heals once there is a new leader, which overwrites that membership entry (§6).
    */
   record LoneMove(NodeId node) implements OperatorFault {
     @Override
@@ -83,7 +83,7 @@ public sealed interface OperatorFault extends Fault {
     }
   }
 
-  /** Each node is closed in order and opened again, one after the other. */
+  /** Gracefully restarts each node in turn. */
   record RollingRestart(long gapNanos) implements OperatorFault {
     @Override
     public Runnable strike(Cluster cluster) {

@@ -4,7 +4,10 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.function.BooleanSupplier;
 
-/** The changes that a storm makes around one node, and takes back when it ends. */
+/**
+ * Injects network faults around one target node and schedules the steps of a fault scenario. {@link
+ * #end} removes its partitions and cancels the remaining steps.
+ */
 final class ScenarioFaultInjector {
   private final Cluster cluster;
   private final int middle;
@@ -18,7 +21,9 @@ final class ScenarioFaultInjector {
     this.cut = new boolean[cluster.size()];
   }
 
-  /** Cuts the paths between it and that node, both ways, or opens them; clients reach both. */
+  /**
+   * Blocks or unblocks both directions between the target and another node. Clients are unaffected.
+   */
   void cut(int other, boolean blocked) {
     if (other != middle && cut[other] != blocked) {
       cut[other] = blocked;
@@ -33,7 +38,10 @@ final class ScenarioFaultInjector {
     }
   }
 
-  /** Whether what it sends to other nodes is dropped at once, and what they send to it. */
+  /**
+   * Sets whether sends from the target to its peers, and from its peers to the target, fail
+   * immediately.
+   */
   void fail(boolean out, boolean in) {
     double[][] failures = cluster.network().rates().failures;
     for (int other = 0; other < cut.length; other++) {
@@ -42,7 +50,7 @@ final class ScenarioFaultInjector {
     }
   }
 
-  /** Holds what it sends to the other nodes, or lets it arrive. */
+  /** Holds or releases the target's messages to other nodes. */
   void delayAll(boolean held) {
     for (int other = 0; other < cut.length; other++) {
       if (other != middle) {
@@ -51,7 +59,10 @@ final class ScenarioFaultInjector {
     }
   }
 
-  /** No new command is asked, and no client reaches a node with one that it repeats. */
+  /**
+   * Blocks or unblocks writes. While they are blocked, only queries are generated and clients
+   * cannot reach nodes to retry commands.
+   */
   void keepWritersAway(boolean away) {
     if (away != writersAreAway) {
       writersAreAway = away;
@@ -64,7 +75,7 @@ final class ScenarioFaultInjector {
     }
   }
 
-  /** Does it after so long, unless the storm has ended. */
+  /** Runs the action after a delay, unless the scenario has ended by then. */
   void later(long nanos, Runnable next) {
     Simulation simulation = cluster.simulation();
     simulation.world(
@@ -78,7 +89,7 @@ final class ScenarioFaultInjector {
         });
   }
 
-  /** Does it once that is so. */
+  /** Polls the condition and runs the action once it holds. */
   void look(BooleanSupplier isSo, Runnable next) {
     if (isSo.getAsBoolean()) {
       next.run();

@@ -17,25 +17,25 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The faults of snapshots: while one is taken, sent or installed, and in those that are kept. */
+/** Faults that affect taking, sending, installing or storing snapshots. */
 sealed interface SnapshotFault extends Fault {
-  /** On which machine. */
+  /** Returns the target node. */
   NodeId node();
 
   /**
-   * A node takes no part until its log is of no use any more.
+   * Keeps a node out of replication until it needs a snapshot to catch up.
    *
-   * @param node or the one that leads, if it is to be deposed and there is one
+   * @param node the target; {@link Absence#DEPOSED} targets the leader instead, if there is one
    */
   record StaysBehind(NodeId node, Absence absence) implements SnapshotFault {
-    /** Why it takes none. */
+    /** How the node is kept out of replication. */
     enum Absence {
       DOWN,
-      /** It hears nobody and nobody hears it, with the calls that wait at it. */
+      /** The node is partitioned in both directions, with its calls still pending. */
       ALONE,
       /**
-       * It hears nobody, while its last entries still arrive: the next leader commits them, and a
-       * snapshot covers them before this node learns of that.
+       * The leader can send but not receive. Its successor commits its last entries and compacts
+       * them into a snapshot before it learns their outcome.
        */
       DEPOSED
     }
@@ -50,7 +50,7 @@ sealed interface SnapshotFault extends Fault {
       int leader = cluster.leaderSlot();
       int slot = absence == Absence.DEPOSED && leader >= 0 ? leader : cluster.slot(node);
       SimulatedNode machine = cluster.node(slot);
-      // armed for nothing, it is known to be the one that is left behind
+      // The no-op trigger only marks this node as the lagging one.
       Runnable armed = () -> machine.armed().at(SnapshotStep.RECEIVE, 1, () -> {});
       return switch (absence) {
         case DOWN -> LaggingFollowerScenario.down(cluster, slot, armed);
@@ -61,11 +61,12 @@ sealed interface SnapshotFault extends Fault {
   }
 
   /**
-   * Kills a process in the middle of such a step. Before one that needs a leader's snapshot it is
-   * down until its log is of no use any more.
+   * Kills a process during the given snapshot step. If the step is part of a transfer, the node is
+   * first kept down until it needs a snapshot.
    *
-   * @param changes of the disk that the step may still do
-   * @param survival of each unsynced sector, if the power goes too; otherwise {@link Double#NaN}
+   * @param changes the number of disk modifications in the step until the crash
+   * @param survival the probability that an unsynced sector survives a power cut, or {@link
+   *     Double#NaN} for no power cut
    */
   record CrashInSnapshot(NodeId node, SnapshotStep step, int changes, double survival)
       implements SnapshotFault {
@@ -88,7 +89,7 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /** A machine's disk is full from such a step on; then there is room again. */
+  /** Temporarily fills a machine's disk during the given snapshot step. */
   record FullInSnapshot(NodeId node, SnapshotStep step, int changes) implements SnapshotFault {
     private static final long FULL_NANOS = 700_000_000;
 
@@ -128,10 +129,9 @@ sealed interface SnapshotFault extends Fault {
   }
 
   /**
-   * A node hears nobody until its log is of no use any more, and then its connections break in the
-   * middle of the snapshot that it is sent.
+   * Partitions a node until it needs a snapshot, then breaks its connections during the transfer.
    *
-   * @param changes of its disk before that
+   * @param changes the number of disk modifications by the receiver until the connections break
    */
   record CutInTransfer(NodeId node, int changes) implements SnapshotFault {
     @Override
@@ -167,11 +167,11 @@ sealed interface SnapshotFault extends Fault {
   }
 
   /**
-   * Kept snapshots are damaged, each in one of its chunks, and the process starts anew. Where no
-   * whole one is left that joins the log, a leader must have one.
+   * Corrupts stored snapshots, one chunk in each, and restarts the node. The last usable snapshot
+   * is corrupted only if other nodes can replace it.
    *
-   * @param all or the newest one only
-   * @param order decides which chunks
+   * @param all true for all snapshots, false for only the newest
+   * @param order the seed that selects the chunks
    */
   record RottenSnapshot(NodeId node, boolean all, long order) implements SnapshotFault {
     private static final Path DIRECTORY = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
@@ -205,7 +205,7 @@ sealed interface SnapshotFault extends Fault {
       return () -> cluster.restart(slot);
     }
 
-    /** In the first bytes of a page: the last ones may be of no chunk. */
+    /** Corrupts a byte near the start of a page, because the end of a page may be padding. */
     private static void damage(SimulatedDisk disk, Path path, Prng random) {
       SimulatedFile file = disk.named(path);
       if (file != null && file.size() > 0) {
@@ -216,7 +216,7 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /** To write a state, or to restore one, takes so long. */
+  /** Makes writing or restoring a snapshot take the given nanoseconds. */
   record SlowState(NodeId node, long nanos) implements SnapshotFault {
     @Override
     public FaultArea area() {

@@ -5,7 +5,7 @@ import io.bowline.raft.testkit.disk.SnapshotStep;
 import io.bowline.raft.testkit.faults.SnapshotFault.StaysBehind.Absence;
 import io.bowline.raft.testkit.simulation.Prng;
 
-/** Draws the faults of snapshots of a seed; a part of {@link FaultGenerator}. */
+/** Generates snapshot faults for {@link FaultGenerator}. */
 final class SnapshotFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
@@ -45,7 +45,7 @@ final class SnapshotFaultGenerator {
     SnapshotStep[] steps = SnapshotStep.values();
     SnapshotStep any = steps[random.nextInt(steps.length)];
     SnapshotStep step = random.nextInt(3) == 0 ? SnapshotStep.INSTALL : any;
-    int changes = random.nextBoolean() ? 1 : 1 + random.nextInt(6); // before anything, or in it
+    int changes = random.nextBoolean() ? 1 : 1 + random.nextInt(6); // Often at the step's start.
     double survival = random.nextBoolean() ? Double.NaN : random.nextInt(3) / 2.0;
     return new SnapshotFault.CrashInSnapshot(node, step, changes, survival);
   }

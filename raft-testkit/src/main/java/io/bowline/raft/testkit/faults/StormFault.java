@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Small scripts of several faults in the order that breaks a wrong implementation: uniform chance
- * finds none of them. They look for the leader at the moment they strike.
+ * Scripted fault sequences that expose known Raft implementation mistakes, and that independent
+ * random faults would almost never produce. They look up the current leader at injection time.
  */
 sealed interface StormFault extends Fault {
   @Override
@@ -20,12 +20,12 @@ sealed interface StormFault extends Fault {
   }
 
   /**
-   * Figure 8 of the paper: again and again the leader reaches one follower only, has its entries
-   * there, and is killed; the one killed before it is back.
+   * Reproduces Figure 8 of the Raft paper. In each round, the leader replicates to only one
+   * follower and crashes, and the previously crashed leader restarts.
    *
-   * @param rounds how many leaders
-   * @param roundNanos for how long each may lead so
-   * @param order decides which follower is reached
+   * @param rounds the number of rounds
+   * @param roundNanos the mean time for which each leader replicates to one follower
+   * @param order the seed that selects the followers
    */
   record Figure8(int rounds, long roundNanos, long order) implements StormFault {
     @Override
@@ -107,11 +107,12 @@ sealed interface StormFault extends Fault {
   }
 
   /**
-   * A process dies between its writes and their force, is started, acknowledges what it reads, and
-   * the power goes (durability D-h).
+   * Tests that recovery does not trust the page cache. A process crashes between a write and its
+   * fsync, restarts, acknowledges the entries that it recovered, and then loses power (durability
+   * D-h).
    *
-   * @param stallNanos for how long no force completes before the process dies
-   * @param aliveNanos for how long it lives again
+   * @param stallNanos how long fsync stalls before the crash
+   * @param aliveNanos the time from the restart to the power cut
    */
   record CacheStorm(NodeId node, long stallNanos, long aliveNanos) implements StormFault {
     @Override
@@ -128,8 +129,8 @@ sealed interface StormFault extends Fault {
   }
 
   /**
-   * A follower's disk stalls while its log is appended to and, by another leader, overwritten; then
-   * all of it completes at once.
+   * Stalls a follower's disk while one leader appends entries and the next overwrites them. All the
+   * writes then complete at once.
    */
   record AbaStorm(NodeId node, long nanos) implements StormFault {
     @Override
@@ -158,7 +159,7 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /** The leader reaches just as many nodes as a quorum needs, others for each leader. */
+  /** Lets the leader reach only a randomly chosen bare majority. */
   record MinimalQuorum(long order) implements StormFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -187,7 +188,7 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /** The leader dies, and in the election that follows the power of all machines goes. */
+  /** Crashes the leader, then cuts the power of all machines during the following election. */
   record ElectionPowerCut(long afterNanos, double survival) implements StormFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -206,9 +207,9 @@ sealed interface StormFault extends Fault {
   }
 
   /**
-   * The leader dies when it has applied a client's command and not yet answered it.
+   * Crashes the leader after it applies a client's command but before it replies.
    *
-   * @param clientToo whether the client dies with it; otherwise it asks the next leader again, in
+   * @param clientToo whether the client also crashes; otherwise it retries at the next leader in
    *     the same session
    */
   record Unanswered(boolean clientToo) implements StormFault {
@@ -246,7 +247,7 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /** The messages of a node are held while it is killed and started; then they arrive. */
+  /** Holds a node's outgoing messages while it loses power and restarts, then delivers them. */
   record RejoinStorm(NodeId node, long downNanos) implements StormFault {
     @Override
     public Runnable strike(Cluster cluster) {

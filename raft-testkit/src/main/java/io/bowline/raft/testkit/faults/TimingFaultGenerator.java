@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
 import io.bowline.raft.testkit.simulation.Prng;
 
-/** Draws the storms of {@link TimingStorm}; a part of {@link FaultGenerator}. */
+/** Generates {@link TimingStorm} scenarios for {@link FaultGenerator}. */
 final class TimingFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
@@ -19,15 +19,15 @@ final class TimingFaultGenerator {
   }
 
   void begin() {
-    if (oneIn(12)) { // before anybody starts
+    if (oneIn(12)) { // Must be injected before any node starts.
       nemesis.strike(new TimingStorm.FirstLeaderAlone(), 15 * SECOND);
     }
-    if (oneIn(16)) { // what is written asks for a look at all deadlines, for a while
+    if (oneIn(16)) { // Start at once: earlier writes would trigger their own deadline checks.
       long stands = random.logUniform(7 * SECOND, 9 * SECOND);
       nemesis.strike(new TimingStorm.OnlyReads(stands), random.nextLong(15 * SECOND, 25 * SECOND));
     }
     mix.plague(oneIn(8), draw(3, 15), this::lateReadBack, 4, 8);
-    // what is prepared lasts for a while
+    // The fault is long because the log first has to use up its preallocated space.
     mix.once(oneIn(6), draw(1, 8), () -> new TimingStorm.HeldForRoom(mix.anyNode()), 10, 30);
     mix.plague(oneIn(8), draw(3, 15), this::lateVoteRequest, 4, 8);
     mix.plague(oneIn(8), draw(3, 15), this::apartDeadlines, 6, 10);

@@ -10,16 +10,15 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.FaultArea;
 
 /**
- * Scripts in which something comes when it should have been over: entries that are read for a
- * connection that has ended, a force of what was overwritten, a question for a vote behind the
- * leader's next word, the first leader's entries behind the second one's. Like {@link StormFault}
- * they look for the leader when they strike.
+ * Fault scenarios in which an operation completes after it has become obsolete, such as a log read
+ * for a closed connection, an fsync of overwritten entries, or a vote request that arrives after a
+ * heartbeat. Like {@link StormFault}, they look up the current leader at injection time.
  */
 sealed interface TimingStorm extends Fault {
-  /** Between two looks at what a storm waits for. */
+  /** The interval at which a scenario polls for a condition. */
   long LOOK_NANOS = 20_000_000;
 
-  /** A leader has been elected by then, if nothing else goes wrong. */
+  /** Enough time to elect a leader in the absence of other faults. */
   long SOON_NANOS = 3_000_000_000L;
 
   @Override
@@ -28,12 +27,12 @@ sealed interface TimingStorm extends Fault {
   }
 
   /**
-   * A follower falls behind, and while its leader reads old entries back for it, their connections
-   * break and are made again: what was read belongs to a replication that is over.
+   * Makes a follower lag, then resets its connection while the leader reads old entries for it from
+   * disk. The read completes for a replication stream that no longer exists.
    *
-   * @param behindNanos how long it is cut off before
-   * @param readNanos how long a read takes
-   * @param follower which of the others, counted from the leader
+   * @param behindNanos how long the follower is partitioned first
+   * @param readNanos how long each read takes
+   * @param follower the follower's position among the nodes after the leader
    */
   record LateReadBack(long behindNanos, long readNanos, int follower) implements TimingStorm {
     @Override
@@ -59,7 +58,10 @@ sealed interface TimingStorm extends Fault {
       };
     }
 
-    /** Again and again: what waits for the background may be no read. */
+    /**
+     * Resets the connection whenever a background task is pending. Repeats because the task may not
+     * be a log read.
+     */
     private void breakInReads(
         Cluster cluster, ScenarioFaultInjector storm, SimulatedEnvironment world, int[] between) {
       storm.look(
@@ -72,8 +74,8 @@ sealed interface TimingStorm extends Fault {
   }
 
   /**
-   * The writer of a log has to make room itself, for the background is late, and there is none:
-   * what it writes is held until the fault is over (durability D-e).
+   * Stalls background preallocation and fills the disk. The log writer cannot allocate space itself
+   * either, so its writes wait until the fault ends (durability D-e).
    */
   record HeldForRoom(NodeId node) implements TimingStorm {
     @Override
@@ -94,10 +96,10 @@ sealed interface TimingStorm extends Fault {
   }
 
   /**
-   * The messages of a leader are held until another node asks for votes; then the voter hears its
-   * leader first, and the question behind it (thesis §4.2.3).
+   * Holds the leader's messages until another node requests votes. Each voter then receives the
+   * leader's messages just before the vote request (thesis §4.2.3).
    *
-   * @param lateNanos by how much the question comes later
+   * @param lateNanos the delay of the vote request
    */
   record LateVoteRequest(long lateNanos) implements TimingStorm {
     @Override
@@ -127,8 +129,8 @@ sealed interface TimingStorm extends Fault {
   }
 
   /**
-   * The first leader of all is cut off from the other nodes by the first thing that it sends: what
-   * it has written from index 1 on is overwritten by the next one.
+   * Isolates the group's first leader as soon as it sends a message, so that the next leader
+   * overwrites its log from index 1.
    */
   record FirstLeaderAlone() implements TimingStorm {
     @Override
@@ -169,9 +171,9 @@ sealed interface TimingStorm extends Fault {
   }
 
   /**
-   * A leader dies, and the disks of the followers stall when the next one leads: clients repeat
-   * what they had asked at various times, all in one batch, and of its calls the first ones are
-   * over before anything is committed.
+   * Crashes the leader, and stalls the followers' disks once a new leader is elected. Clients retry
+   * commands with different deadlines in one batch, and the earliest expire before anything
+   * commits.
    *
    * @param nanos how long the disks stall
    */
@@ -201,10 +203,10 @@ sealed interface TimingStorm extends Fault {
   }
 
   /**
-   * Nobody writes, and again and again the leader's state machine stands still for longer than a
-   * read may wait: only the read's own deadline ends it then.
+   * Stops all writes and repeatedly blocks the leader's state machine past the read timeout, so
+   * that only a read's own deadline can complete it.
    *
-   * @param nanos for how long the state machine stands each time
+   * @param nanos how long the state machine blocks each time
    */
   record OnlyReads(long nanos) implements TimingStorm {
     @Override
@@ -235,10 +237,10 @@ sealed interface TimingStorm extends Fault {
   }
 
   /**
-   * A leader is cut off from the other nodes, not from its clients; when it is back, the first
-   * entries that are sent to repair its log do not leave, on a connection that lives.
+   * Partitions the leader from its peers, but not from clients. After it rejoins, the first send
+   * that would repair its log fails while the connection stays open.
    *
-   * @param aloneNanos for how long it is cut off after another leads
+   * @param aloneNanos how long the partition lasts after a new leader is elected
    */
   record RepairFails(long aloneNanos) implements TimingStorm {
     @Override
@@ -261,7 +263,7 @@ sealed interface TimingStorm extends Fault {
       };
     }
 
-    /** Behind each refusal one message with entries fails. */
+    /** Fails one AppendEntries send after each rejection by the old leader. */
     private record Repair(ScenarioFaultInjector storm, int old)
         implements SimulatedNetwork.Observer {
       @Override
@@ -281,12 +283,12 @@ sealed interface TimingStorm extends Fault {
   }
 
   /**
-   * A leader's disk stalls in a write of entries that reach nobody. The next leader overwrites them
-   * there, and tells of its commit over a new connection before that force returns: it proves
-   * nothing of the entry that stands there now (durability O3). Nobody else writes meanwhile, so
-   * that the new connection's first probe fits.
+   * Stalls a leader's fsync of unreplicated entries. The next leader overwrites them and announces
+   * its commit index over a new connection before the fsync returns. That fsync must not count for
+   * the replacement entries (durability O3). Client writes are blocked so that the first probe on
+   * the new connection matches.
    *
-   * @param stallNanos how long the force takes
+   * @param stallNanos how long the fsync takes
    */
   record OverwriteInForce(long stallNanos) implements TimingStorm {
     private static final long WRITES_NANOS = 200_000_000;

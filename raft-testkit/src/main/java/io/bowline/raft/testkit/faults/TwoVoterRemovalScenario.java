@@ -20,7 +20,7 @@ import java.util.function.Function;
 final class TwoVoterRemovalScenario {
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-  /** Its last entry is on its own disk by then. */
+  /** Enough time for the leader to fsync its last entry. */
   private static final long FORCED_NANOS = 200_000_000L;
 
   private final Cluster cluster;
@@ -36,7 +36,7 @@ final class TwoVoterRemovalScenario {
     this.storm = new ScenarioFaultInjector(cluster, leader);
   }
 
-  /** Returns what ends it where it is. */
+  /** Starts the scenario and returns the action that aborts it. */
   static Runnable begin(Cluster cluster) {
     Membership now = cluster.protocol().members().committed();
     int leader = cluster.leaderSlot();
@@ -55,7 +55,7 @@ final class TwoVoterRemovalScenario {
     return steps::end;
   }
 
-  /** Of all others but the one that stays. */
+  /** Builds a change for every follower except the one that remains a voter. */
   private List<MemberChange> all(Function<NodeId, MemberChange> change) {
     return others.stream().skip(1).map(change).toList();
   }

@@ -4,7 +4,7 @@ import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Thrown;
 
-/** Draws what foreign code does in a seed; a part of {@link FaultGenerator}. */
+/** Generates user code faults for {@link FaultGenerator}. */
 final class UserCodeFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
@@ -33,7 +33,10 @@ final class UserCodeFaultGenerator {
     return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
   }
 
-  /** Once as a rule: a state machine that throws each time is down all the time. */
+  /**
+   * Returns how many calls to affect. Usually one, because a state machine that keeps throwing
+   * keeps its node down.
+   */
   private int times() {
     return random.nextInt(3) > 0 ? 1 : 1 + random.nextInt(20);
   }
@@ -50,8 +53,8 @@ final class UserCodeFaultGenerator {
     Thrown what = oneOf(Thrown.values());
     Seam seam = seam();
     if (seam == Seam.ENCODE_REPLY) {
-      // A codec that throws on one replica alone is no function, and parts what sessions keep, as a
-      // state machine that is none does. What may strike one replica is a lack of memory.
+      // A reply codec that throws on only one replica is nondeterministic, and would make the
+      // session tables diverge. Running out of memory is the only legitimate local failure.
       what = Thrown.OUT_OF_MEMORY;
     }
     return new ForeignFault.ForeignThrows(mix.anyNode(), seam, what, times());
@@ -67,7 +70,7 @@ final class UserCodeFaultGenerator {
 
   private Fault blocking() {
     boolean inCallback = random.nextInt(3) == 0;
-    boolean pastAll = random.nextInt(4) == 0; // the longest call of a client takes 10 s
+    boolean pastAll = random.nextInt(4) == 0; // The longest client timeout is 10 s.
     long nanos =
         pastAll
             ? random.nextLong(10 * SECOND, 16 * SECOND)

@@ -1,9 +1,9 @@
 /**
- * What goes wrong in a run, what puts it right again, and the nemesis that draws it by the seed or
- * takes it from a schedule. Begin with {@code Fault}.
+ * Defines the simulator's faults, generates them from a seed or a schedule, and injects and undoes
+ * them. Start with {@code Fault}.
  *
- * <p>An embedder meets the faults and {@code FaultSchedule}; what else is public here is so for the
- * other packages of the testkit only, and may change with each release.
+ * <p>The faults and {@code FaultSchedule} are intended for users. Other types are public only for
+ * the rest of the testkit, and may change in any release.
  */
 @NullMarked
 package io.bowline.raft.testkit.faults;

@@ -83,7 +83,7 @@ class CampaignTest {
 
     RunPlan plan = RunPlan.of(0x40).withAreas(areas);
     assertThat(report.marks().keySet()).containsAll(RequiredCoverage.of(plan));
-    assertThat(report.marks()).containsValue(0L); // one run never sees all
+    assertThat(report.marks()).containsValue(0L); // One run cannot reach every coverage point.
   }
 
   @Test
@@ -101,10 +101,10 @@ class CampaignTest {
   @Test
   void aPlanThatCannotBeReadIsNamed() {
     assertThatThrownBy(() -> PlanFile.parse("1s for 1s Crash node=n1"))
-        .hasMessageContaining("is no first line of a plan");
+        .hasMessageContaining("is not a plan header");
     assertThatThrownBy(() -> PlanFile.parse("# seed=0x1 nodes=many"))
         .hasMessageContaining("nodes=many");
     assertThatThrownBy(() -> PlanFile.parse("# seed=0x1 colour=2"))
-        .hasMessageContaining("there is no colour");
+        .hasMessageContaining("unknown field colour");
   }
 }

@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The catalogue must not rot: each edit applies exactly once, and what it makes compiles. */
+/**
+ * Keeps the seeded bugs in step with the sources: every patch must match exactly once and compile.
+ */
 class SeededBugsTest {
   private static final Path CATALOGUE = Path.of("src", "test", "resources", "seeded-bugs");
   private static final Path ROOT = Path.of("..");
@@ -26,7 +28,7 @@ class SeededBugsTest {
     assertThat(SeededBugs.read(CATALOGUE)).hasSizeGreaterThanOrEqualTo(30);
   }
 
-  /** Bugs that touch different files are compiled together: a compiler starts slowly. */
+  /** Compiles bugs that patch different files together, because compiler startup is slow. */
   @Test
   @Tag("slow")
   void eachBugStillAppliesOnceAndCompiles() throws IOException {
@@ -109,7 +111,7 @@ class SeededBugsTest {
         "Z", "", "", List.of(), List.of(new SeededBug.Edit("m/A.java", find, "two")));
   }
 
-  /** Where this test's own classes come from, modules or not. */
+  /** Combines this JVM's module path and class path. */
   private static String builtClasses() {
     String modules = System.getProperty("jdk.module.path");
     String classes = System.getProperty("java.class.path");

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs whose outcome is a rule of the plan, so that the smallest failing one is known. */
+/**
+ * Tests the shrinker with fake runs that fail according to a predicate, so the minimal plan is
+ * known.
+ */
 @Tag("slow")
 class ShrinkerTest {
   private static final FaultSchedule RECORDED =
@@ -27,7 +30,7 @@ class ShrinkerTest {
 
   private final List<String> told = new ArrayList<>();
 
-  /** Fails with one check while the rule holds, with another when there are no faults at all. */
+  /** Shrinks a fake run that fails the {@code LIVENESS} check whenever the rule holds. */
   private Shrinker.Shrunk shrink(Predicate<RunPlan> rule) {
     RunPlan plan = RunPlan.of(7);
     CampaignFailure found = new CampaignFailure(plan, "LIVENESS", 1, "found");
@@ -130,7 +133,7 @@ class ShrinkerTest {
 
     assertThat(shrunk.replays()).isLessThanOrEqualTo(Shrinker.MOST_REPLAYS);
     assertThat(told).hasSize(shrunk.replays() - 1);
-    assertThat(told.get(0)).startsWith("replay 2 of at most 500: the recorded faults suffices");
+    assertThat(told.get(0)).startsWith("replay 2 of at most 500: the recorded faults: reproduced");
   }
 
   @Test

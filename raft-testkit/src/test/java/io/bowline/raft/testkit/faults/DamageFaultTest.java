@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What faults do to a cluster of shipped nodes, one by one, and what they must not do. */
+/** Tests the effect of individual disk and crash faults on a simulated cluster. */
 @Tag("slow")
 class DamageFaultTest {
   private static final NodeId N2 = NodeId.of("n2");
@@ -76,7 +76,7 @@ class DamageFaultTest {
     serve(unaligned, 5);
 
     assertThat(unaligned.protocol().isSpoilt(1)).isTrue();
-    assertThat(unaligned.maySpoil(0)).isFalse(); // two of three must stay
+    assertThat(unaligned.maySpoil(0)).isFalse(); // Two of three disks must stay intact.
   }
 
   @Test
@@ -105,6 +105,7 @@ class DamageFaultTest {
 
   @Test
   void aLeaderThatCannotReadItsLogForAFollowerEnds() {
+    // If the leader kept running with an unreadable log, the lagging follower could never catch up.
     Cluster forgetful =
         new Cluster(new Simulation(5), settings(n -> n.withTailCacheBytes(0)), new Ledger());
     forgetful.start();

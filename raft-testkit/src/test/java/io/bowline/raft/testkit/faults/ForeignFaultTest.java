@@ -23,7 +23,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
 /**
- * Foreign code does what it was told to, and the checks that judge its callers are seen to fail.
+ * Tests the injection of user code faults, and the checks that detect callers that mishandle them.
  */
 class ForeignFaultTest {
   private static final NodeId FIRST = NodeId.of("n1");
@@ -70,7 +70,7 @@ class ForeignFaultTest {
         .isEqualTo("ForeignThrows node=n1 seam=ENCODE_COMMAND what=RUNTIME_EXCEPTION times=2");
     assertThatThrownBy(
             () -> FaultTextCodec.parse("ForeignThrows node=n1 seam=HOUSE what=ERROR times=2"))
-        .hasMessageContaining("HOUSE is no Seam");
+        .hasMessageContaining("HOUSE is not a valid Seam");
   }
 
   @Test
@@ -107,7 +107,7 @@ class ForeignFaultTest {
     apply.execute(
         () -> {
           foreign.called(Seam.APPLY);
-          assertThat(Thread.interrupted()).isTrue(); // whoever called it has cleaned up
+          assertThat(Thread.interrupted()).isTrue(); // Clears the flag, as a correct caller does.
         });
     simulation.runUntil(1);
 

@@ -10,7 +10,7 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The storms around leases reach the rare events that a campaign demands of them. */
+/** Tests that lease fault scenarios reach the coverage points that campaigns require. */
 class LeaseStormTest {
   private static final long SECOND = 1_000_000_000L;
 

@@ -24,7 +24,10 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Each storm brings about what it is for, where nothing else goes wrong; then the group serves. */
+/**
+ * Tests that each timing scenario reaches its coverage point without other faults, and that the
+ * group then recovers.
+ */
 @Tag("slow")
 class TimingStormTest {
   private static final NodeId FIRST = NodeId.of("n1");
@@ -33,7 +36,7 @@ class TimingStormTest {
   private final Simulation simulation = new Simulation(7);
   private final Cluster cluster = new Cluster(simulation, settings(), new Ledger());
 
-  /** Nothing is kept in memory for a follower that is behind. */
+  /** Disables the tail cache, so that entries for a lagging follower are read from disk. */
   private static ClusterSettings settings() {
     ClusterSettings calm = ClusterSettings.calm(3, 6);
     return new ClusterSettings(
@@ -111,7 +114,10 @@ class TimingStormTest {
     requireMark(FaultMark.READS_OUTLAST_THEIR_DEADLINE, new TimingStorm.OnlyReads(4_000 * MILLI));
   }
 
-  /** One strike does it in three seeds of five: the storm does not decide what the cut catches. */
+  /**
+   * Allows several attempts, because one reaches the coverage point in only three seeds out of
+   * five.
+   */
   @Test
   void aFollowerAgreesInFrontOfAnOlderLeadersEntries() {
     requireMark(
