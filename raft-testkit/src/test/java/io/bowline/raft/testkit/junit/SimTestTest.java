@@ -69,7 +69,7 @@ class SimTestTest {
   @Test
   void aRunThatDoesNotRepeatIsToldSoAndNotShrunk() {
     assertThat(Launched.run(Examples.Dicing.class).message())
-        .startsWith("the same plan does not repeat: something outside decides")
+        .startsWith("the same plan does not repeat: the service is nondeterministic")
         .containsPattern("STATE_MACHINE_EQUALITY .* replied \\d+ at .*; n\\d had replied \\d+")
         .doesNotContain("shrunk", "replay ");
   }
