@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <!-- no parent: who imports this would get the versions that Bowline is built and tested with -->
+  <!-- No parent, because importers of this BOM would inherit Bowline's own dependency versions. -->
   <groupId>io.bowline</groupId>
   <artifactId>bowline-bom</artifactId>
   <version>0.1.0-SNAPSHOT</version>
@@ -20,7 +20,7 @@
     <dependency><groupId>io.bowline</groupId><artifactId>bowline-cli</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>bowline-testkit-cli</artifactId><version>${project.version}</version></dependency>
   </dependencies></dependencyManagement>
-  <!-- for goals that are run on the whole reactor -->
+  <!-- Needed by goals that run on every module of the reactor. -->
   <build><pluginManagement><plugins>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>

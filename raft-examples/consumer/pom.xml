@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <!-- Somebody else's project: no part of Bowline's build, it knows the installed artifacts only. -->
+  <!-- A standalone user project. It is outside Bowline's build and uses only the installed artifacts. -->
   <groupId>com.example</groupId>
   <artifactId>store</artifactId>
   <version>1</version>
@@ -44,7 +44,7 @@
   </build>
   <profiles>
     <profile>
-      <!-- the lower bounds of docs/operations/deployment.md -->
+      <!-- The oldest supported versions, as listed in docs/operations/deployment.md. -->
       <id>oldest</id>
       <properties>
         <grpc.version>1.69.0</grpc.version>
@@ -60,7 +60,7 @@
       </dependencies></dependencyManagement>
     </profile>
     <profile>
-      <!-- the newest of each, when that page was written -->
+      <!-- The newest tested versions. -->
       <id>newest</id>
       <properties>
         <grpc.version>1.86.0</grpc.version>

@@ -6,7 +6,7 @@
   <name>Bowline :: examples :: Spring Boot service</name>
   <dependencyManagement><dependencies>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-core</artifactId><version>${logback.version}</version></dependency>
-    <!-- before Boot's, which names an older gRPC -->
+    <!-- Imported before Spring Boot's BOM, which manages an older gRPC. -->
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-bom</artifactId><version>${grpc.version}</version><type>pom</type><scope>import</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-dependencies</artifactId><version>${spring-boot.version}</version><type>pom</type><scope>import</scope></dependency>
   </dependencies></dependencyManagement>

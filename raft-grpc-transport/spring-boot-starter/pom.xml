@@ -12,7 +12,7 @@
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><scope>provided</scope></dependency>
-    <!-- HealthIndicator of Boot 3, and of Boot 4, where it has moved -->
+    <!-- HealthIndicator is in different artifacts in Spring Boot 3 and 4. -->
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-health</artifactId><version>4.0.0</version><scope>provided</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
@@ -26,7 +26,7 @@
         <path><groupId>org.springframework.boot</groupId><artifactId>spring-boot-configuration-processor</artifactId><version>${spring-boot.oldest.version}</version></path>
       </annotationProcessorPaths></configuration></plugin>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
-      <!-- the tests here run on Boot 3 alone -->
+      <!-- This module's tests run on Spring Boot 3 only. -->
       <configuration><classpathDependencyExcludes><exclude>org.springframework.boot:spring-boot-health</exclude></classpathDependencyExcludes></configuration></plugin>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId>
       <configuration><archive><manifestEntries><Automatic-Module-Name>io.bowline.raft.spring</Automatic-Module-Name></manifestEntries></archive></configuration></plugin>

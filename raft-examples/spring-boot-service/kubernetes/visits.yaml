@@ -1,12 +1,12 @@
-# Three members of the Boot service; docs/operations/deployment.md says what to do with it.
+# A three-member deployment of the Spring Boot example. See docs/operations/deployment.md.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: visits }
 data:
-  # For the first start only. Once the group serves, set resume-or-join: a pod without its volume must not found anew.
+  # First start only. Once the group is ready, set resume-or-join, so that a pod that lost its volume cannot bootstrap again.
   start: bootstrap-or-resume
 ---
-# The names of the members. A pod is ready when its group serves, and that takes these names.
+# DNS names of the members. They must resolve before the pods are ready, because readiness needs a quorum.
 apiVersion: v1
 kind: Service
 metadata: { name: visits-peers }
@@ -37,7 +37,7 @@ spec:
   serviceName: visits-peers
   replicas: 3
   ordinals: { start: 1 }
-  podManagementPolicy: Parallel # the founding waits for all, and a leader needs two
+  podManagementPolicy: Parallel # Bootstrap needs all members, and an election needs two.
   selector: { matchLabels: { app: visits } }
   template:
     metadata: { labels: { app: visits } }
@@ -70,17 +70,17 @@ spec:
             - { name: BOWLINE_TLS_AUTHORITIES, value: /mnt/tls/$(BOWLINE_NODE)/ca.crt }
           ports: [ { name: raft, containerPort: 4000 }, { name: http, containerPort: 8080 } ]
           resources: { requests: { cpu: "1", memory: 1Gi }, limits: { memory: 1Gi } }
-          # Over HTTP, for the kubelet's probe of gRPC speaks no TLS. Liveness is the process's, readiness the group's.
+          # Probes use HTTP because the kubelet's gRPC probe lacks TLS. Liveness checks the process; readiness checks the group.
           startupProbe: { httpGet: { path: /actuator/health/liveness, port: 8080 }, periodSeconds: 1, failureThreshold: 120 }
           livenessProbe: { httpGet: { path: /actuator/health/liveness, port: 8080 }, periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 3 }
           readinessProbe: { httpGet: { path: /actuator/health/readiness, port: 8080 }, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 3 }
           lifecycle:
-            preStop: # it leads no more while it ends its requests; the pause is for the service to forget it
+            preStop: # Give up leadership before draining requests. The pause lets the Service remove this pod.
               exec:
                 command: [ sh, -c, "java -Xmx64m -XX:TieredStopAtLevel=1 -jar /srv/tools.jar admin hand-over --nodes localhost:4000 --tls /mnt/tls/$BOWLINE_NODE; sleep 2" ]
           volumeMounts:
             - { name: data, mountPath: /mnt/data }
-            - { name: tls, mountPath: /mnt/tls, readOnly: true } # without subPath, or renewed files never come
+            - { name: tls, mountPath: /mnt/tls, readOnly: true } # No subPath, which would block updates of renewed certificates.
       volumes:
         - name: tls
           projected:

@@ -15,7 +15,7 @@ spec:
   parallelism: 20
   backoffLimitPerIndex: 2
   podFailurePolicy:
-    rules: # what a seed has found it would find again; a pod that was evicted is run again
+    rules: # Retry only evicted pods, because a failing seed would fail again.
       - { action: FailIndex, onExitCodes: { operator: In, values: [ 1, 2 ] } }
   template:
     spec:

@@ -1,4 +1,4 @@
-# Behind campaign.yaml: its log is the sum, and it fails if a part has found something or is missing.
+# Run after campaign.yaml. Logs the merged results, and fails if any part failed or is missing.
 apiVersion: batch/v1
 kind: Job
 metadata: { name: bowline-merge }

@@ -1,7 +1,7 @@
-/** Bowline's core: replicates a state machine by Raft. */
+/** The Bowline library: state machine replication with Raft. */
 @SuppressWarnings("module")
 module io.bowline.raft {
-  requires jdk.unsupported; // to write past the page cache
+  requires jdk.unsupported; // For direct I/O.
   requires org.slf4j;
   requires jdk.jfr;
   requires static transitive org.jspecify;
@@ -46,7 +46,7 @@ module io.bowline.raft {
   exports io.bowline.raft.runtime.session to
       io.bowline.raft.testkit;
 
-  // the testkit walks over a node's objects and finds what is never given back
+  // The testkit inspects a node's object graph by reflection to detect leaks.
   opens io.bowline.raft to
       io.bowline.raft.testkit;
   opens io.bowline.raft.client to

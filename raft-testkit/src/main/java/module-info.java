@@ -1,4 +1,4 @@
-/** Bowline's testkit: runs the nodes that ship on one thread, in a simulated world of faults. */
+/** Runs production Bowline nodes in a deterministic simulator with fault injection. */
 @SuppressWarnings("module")
 module io.bowline.raft.testkit {
   requires transitive io.bowline.raft;
@@ -18,5 +18,5 @@ module io.bowline.raft.testkit {
   exports io.bowline.raft.testkit.jqwik;
   exports io.bowline.raft.testkit.junit.conformance;
 
-  opens io.bowline.raft.testkit.junit.conformance; // JUnit calls what is package-private
+  opens io.bowline.raft.testkit.junit.conformance; // JUnit calls package-private tests.
 }

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Values by key. A command is {@code key=value}, and its reply the value before; a query is a key.
+ * A key-value store. The command {@code key=value} returns the previous value. A query is a key.
  */
 final class Store implements StateMachine<String, String> {
   private final Map<String, String> values = new TreeMap<>();

@@ -27,8 +27,8 @@ import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 
 /**
- * One member: {@code first|again NUMBER HTTP_PORT ADDRESS...}. {@code PUT /KEY} writes, {@code GET
- * /KEY} reads.
+ * Runs one member: {@code first|again NUMBER HTTP_PORT ADDRESS...}. {@code PUT /KEY} writes, {@code
+ * GET /KEY} reads.
  */
 final class StoreService {
   private static final GroupId GROUP = GroupId.of("store");
@@ -108,7 +108,7 @@ final class StoreService {
               .join();
       if (outcome instanceof Outcome.Committed<String> done) {
         respond(exchange, 200, done.reply());
-      } else { // 503: it has had no effect. 504: nobody knows
+      } else { // 503: the request had no effect. 504: its outcome is unknown.
         respond(exchange, outcome instanceof Outcome.NotCommitted ? 503 : 504, outcome.toString());
       }
     }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes over gRPC, with metrics and traces, on whichever versions the build has chosen. */
+/** Tests three nodes with the gRPC, metrics and tracing versions that the build selects. */
 class StoreServiceTest {
   @RegisterExtension
   static final OpenTelemetryExtension TELEMETRY = OpenTelemetryExtension.create();
@@ -42,7 +42,7 @@ class StoreServiceTest {
   }
 
   @Test
-  void itServesIsWatchedAndOutlivesANode() throws Exception {
+  void exportsTelemetryAndSurvivesLossOfOneNode() throws Exception {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     RaftMetrics metrics = new MicrometerMetrics(registry);
     Tracer tracer = new OpenTelemetryTracer(TELEMETRY.getOpenTelemetry());

@@ -5,10 +5,10 @@ import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 
-/** The store on simulated machines, under faults. */
+/** Tests the store in the simulator, with injected faults. */
 class StoreSimTest {
   @SimTest(seeds = 2, nodes = 3, seconds = 3)
-  void aWriteIsAnsweredWithTheValueBefore(SimCluster cluster) {
+  void writeReturnsPreviousValue(SimCluster cluster) {
     cluster.run(
         ServiceUnderTest.of(Store::new, Codec.utf8(), Codec.utf8())
             .asking(random -> "key=" + random.nextInt(100))
@@ -16,6 +16,6 @@ class StoreSimTest {
             .explainedBy(
                 "",
                 (value, put) -> put.substring("key=".length()),
-                (before, after, asked) -> before));
+                (before, after, request) -> before));
   }
 }

@@ -21,9 +21,11 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process that attacks a node as fast as it can: {@code Attacker CERTIFICATES}. Its parent says
- * {@code ATTACK FROM HOST PORT}, or anything else to have it burn as much time; it answers with the
- * connections that it tried until then, and the hellos that it heard.
+ * A child process that sends hostile traffic to a benchmark node: {@code Attacker CERTIFICATES}.
+ *
+ * <p>The parent starts an attack with the line {@code ATTACK FROM HOST PORT}. Any other line stops
+ * it and makes the process spin, so that CPU use stays comparable. Each reply counts the previous
+ * attack's connection attempts and completed handshakes.
  */
 final class Attacker {
   private static final int STREAMS = 10_000;
@@ -95,7 +97,7 @@ final class Attacker {
       try {
         once();
       } catch (IOException refused) {
-        // As it should be: it comes again.
+        // Rejection is expected; reconnect.
       } finally {
         lines.forEach(RawLine::close);
         lines.clear();
@@ -197,8 +199,8 @@ final class Attacker {
   }
 
   /**
-   * The beginning of a long record of TLS, and then a byte a second on each connection; one that
-   * was closed is made anew.
+   * Starts a long TLS record on each connection, then sends one byte per second. Reopens closed
+   * connections.
    */
   private void drip() {
     while (!stopped) {
@@ -206,7 +208,7 @@ final class Attacker {
         try {
           connect().write(new byte[] {22, 3, 1, 63, 0});
         } catch (IOException refused) {
-          // Found at its next byte.
+          // The next write detects the failure.
         }
       }
       Wait.seconds(1);
@@ -276,7 +278,7 @@ final class Attacker {
     }
   }
 
-  /** Within the window of its stream. */
+  /** Sends part of a message, staying within the stream's flow-control window. */
   private static void unfinished(RawLine line, int stream) throws IOException {
     line.announce(stream, 8 << 20);
     for (int i = 0; i < 30; i++) {
@@ -293,7 +295,10 @@ final class Attacker {
     }
   }
 
-  /** About 30,000 a second; on ever new streams, for one that goes beyond its window is reset. */
+  /**
+   * Sends about 30,000 requests per second. Changes streams often, because a stream that exceeds
+   * its flow-control window is reset.
+   */
   private void ask(RawLine line, int turn) throws IOException {
     int stream = turn % 4 == 1 ? hello(line) : line.newest();
     ClientBatch.Builder batch = ClientBatch.newBuilder();

@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Server processes on fresh directories, and what they have used so far. */
+/** A cluster of server processes on empty directories, with a client and resource accounting. */
 final class BenchCluster implements AutoCloseable {
-  /** In a flag of the JVMs it stands for the beginning of a file name of each one's own. */
+  /** Placeholder in JVM flags that expands to a per-node file name prefix. */
   static final String OWN_FILE = "{node}";
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -27,21 +27,21 @@ final class BenchCluster implements AutoCloseable {
   final LocalCluster nodes;
   final RaftClient<byte[], Long> client;
 
-  /** Null in plaintext. */
+  /** The cluster's CA, or null without TLS. */
   final @Nullable Authority authority;
 
   private final @Nullable Tls tls;
 
   /**
-   * What was used up to some instant.
+   * Cumulative resource use.
    *
-   * @param cpuSeconds of all servers, their JIT compilers aside
-   * @param compilerSeconds of their JIT compilers
-   * @param forces of the leader
-   * @param bytes written by all servers, without the zeros ahead of their logs
-   * @param zeros those
-   * @param applied by the leader
-   * @param allocated bytes
+   * @param cpuSeconds CPU time of all servers, excluding JIT compilation
+   * @param compilerSeconds CPU time of the servers' JIT compilers
+   * @param forces fsyncs on the leader
+   * @param bytes bytes written by all servers, excluding log preallocation
+   * @param zeros zero bytes written to preallocate logs
+   * @param applied the leader's last applied index
+   * @param allocated heap bytes allocated
    */
   record Usage(
       double cpuSeconds,
@@ -84,7 +84,10 @@ final class BenchCluster implements AutoCloseable {
     this.client = clients().transport(transport()).open();
   }
 
-  /** New certificates for all; the directory of the clients' one. */
+  /**
+   * Issues new certificates for all nodes and the client. Returns the client's certificate
+   * directory.
+   */
   static Path certify(Authority authority, int size) throws IOException {
     for (int node = 1; node <= size; node++) {
       authority.issue("node/n" + node);
@@ -92,14 +95,14 @@ final class BenchCluster implements AutoCloseable {
     return authority.issue("client/honest");
   }
 
-  /** Another one, with connections of its own. */
+  /** Creates a client transport with its own connections. */
   GrpcClientTransport transport() {
     return tls == null
         ? GrpcClientTransport.plaintext()
         : GrpcClientTransport.builder().tls(tls).build();
   }
 
-  /** The servers get the first processor from now on, and this process the second. */
+  /** Pins the servers to CPU 0 and this process to CPU 1. */
   void separate() {
     for (int number = 0; number < nodes.size(); number++) {
       NodeProcess.pin(nodes.process(number).pid(), "0");
@@ -107,7 +110,7 @@ final class BenchCluster implements AutoCloseable {
     NodeProcess.pin(ProcessHandle.current().pid(), "1");
   }
 
-  /** Of further clients; their transport is still to be given. */
+  /** Returns a client builder that still needs a transport. */
   RaftClientBuilder<byte[], Long> clients() {
     return RaftClient.builder()
         .group(BenchNode.GROUP)
@@ -120,7 +123,9 @@ final class BenchCluster implements AutoCloseable {
     return nodes.awaitLeader(PATIENCE);
   }
 
-  /** The answer of a node, which may be busy or have just been started. */
+  /**
+   * Sends a control command to a node, with a timeout long enough for a busy or starting process.
+   */
   Report ask(int number, String question) throws IOException {
     return Report.parse(
         nodes
@@ -130,7 +135,7 @@ final class BenchCluster implements AutoCloseable {
                 () -> new IOException("a server does not answer: see " + nodes.log(number))));
   }
 
-  /** The highest one of those that answer. */
+  /** Returns the highest term among the nodes that respond. */
   long term() {
     return IntStream.range(0, nodes.size())
         .mapToLong(number -> nodes.report(number).map(report -> report.number("term")).orElse(0L))
@@ -138,7 +143,7 @@ final class BenchCluster implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** Waits until that node has applied what the leader has by now. */
+  /** Waits until the node reaches the leader's current applied index. */
   void awaitFollowing(int number) throws IOException {
     long applied = ask(leader(), "status").number("applied");
     long deadline = System.nanoTime() + PATIENCE.toNanos();
@@ -165,7 +170,7 @@ final class BenchCluster implements AutoCloseable {
     return cluster.log(number).resolveSibling(cluster.name(number) + ".gc");
   }
 
-  /** Of all servers' collectors, between two instants, ms since 1970. */
+  /** Returns all servers' GC pauses between two times, given in epoch milliseconds. */
   List<Garbage.Pause> pauses(long from, long to) throws IOException {
     List<Garbage.Pause> all = new ArrayList<>();
     for (int number = 0; number < nodes.size(); number++) {
@@ -174,7 +179,6 @@ final class BenchCluster implements AutoCloseable {
     return all;
   }
 
-  /** So far. */
   Usage usage() throws IOException {
     double cpuSeconds = 0;
     double compilerSeconds = 0;
@@ -209,7 +213,6 @@ final class BenchCluster implements AutoCloseable {
             allocated - leader.number("allocated")));
   }
 
-  /** Fdatasyncs of all servers so far. */
   long allForces() {
     long forces = 0;
     for (int number = 0; number < nodes.size(); number++) {

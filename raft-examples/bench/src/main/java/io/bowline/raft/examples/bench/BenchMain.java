@@ -16,7 +16,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A process for each node on loopback with real disks, and the limits of this machine beside them.
+ * The benchmark command. Measures a cluster with one process per node, over loopback and real
+ * disks, and compares it with this machine's raw disk and gRPC throughput.
  */
 @Command(
     name = "bench",
@@ -39,10 +40,13 @@ import picocli.CommandLine.Option;
     },
     description = "Measures a cluster of processes on this machine.")
 final class BenchMain implements Callable<Integer> {
-  @Option(names = "--directory", defaultValue = "target/bench", description = "Data and results.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/bench",
+      description = "Directory for data and results.")
   Path directory = Path.of("target", "bench");
 
-  @Option(names = "--nodes", defaultValue = "3", description = "Servers.")
+  @Option(names = "--nodes", defaultValue = "3", description = "Number of servers.")
   int nodes;
 
   @Option(names = "--payloads", split = ",", defaultValue = "32,1024,16384")
@@ -51,19 +55,35 @@ final class BenchMain implements Callable<Integer> {
   @Option(names = "--outstanding", split = ",", defaultValue = "1,64,1024")
   List<Integer> outstanding = List.of();
 
-  @Option(names = "--seconds", defaultValue = "5", description = "Of each window.")
+  @Option(
+      names = "--seconds",
+      defaultValue = "5",
+      description = "Length of each measurement window.")
   double seconds;
 
-  @Option(names = "--warmup", defaultValue = "3", description = "Seconds before each window.")
+  @Option(
+      names = "--warmup",
+      defaultValue = "3",
+      description = "Warm-up seconds before each window.")
   double warmup;
 
-  @Option(names = "--prewarm", defaultValue = "10", description = "Seconds of each new cluster.")
+  @Option(
+      names = "--prewarm",
+      defaultValue = "10",
+      description = "Warm-up seconds for each new cluster.")
   double prewarm;
 
-  @Option(names = "--failovers", defaultValue = "5", description = "How often a leader is killed.")
+  @Option(
+      names = "--failovers",
+      defaultValue = "5",
+      description = "Number of times to kill the leader.")
   int failovers;
 
-  @Option(names = "--jvm", split = " ", defaultValue = "-Xmx1g", description = "The servers'.")
+  @Option(
+      names = "--jvm",
+      split = " ",
+      defaultValue = "-Xmx1g",
+      description = "JVM flags for the servers.")
   List<String> jvm = List.of();
 
   public static void main(String[] args) {
@@ -119,7 +139,9 @@ final class BenchMain implements Callable<Integer> {
     Files.write(results, lines);
   }
 
-  /** All cells of one payload on a fresh cluster; its fdatasyncs. */
+  /**
+   * Measures every workload of one payload size on a new cluster. Returns the total fsync count.
+   */
   private long measure(int payload, List<Row> rows, ProgressBar bar) throws IOException {
     bar.setExtraMessage(payload + " B");
     try (BenchCluster cluster = new BenchCluster(directory.resolve("cells"), nodes, jvm)) {
@@ -137,7 +159,10 @@ final class BenchMain implements Callable<Integer> {
     }
   }
 
-  /** What disk and gRPC allow each row, measured with no cluster beside them, as warm as it was. */
+  /**
+   * Adds raw disk and gRPC throughput to each result, measured after the same warm-up with no
+   * cluster running.
+   */
   private List<Row> withLimits(List<Row> rows, ProgressBar bar) throws IOException {
     bar.setExtraMessage("limits");
     List<Row> judged = new ArrayList<>();

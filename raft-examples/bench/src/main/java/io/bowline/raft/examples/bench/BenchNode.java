@@ -19,8 +19,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A server process: {@code NUMBER DIRECTORY ADDRESS...}; says what its disk was asked for. On
- * SIGTERM it closes its host, so that a leader hands over.
+ * A benchmark server process: {@code NUMBER DIRECTORY ADDRESS...}. Reports its status and disk
+ * activity to the parent. On SIGTERM it closes the host, which transfers leadership.
  */
 final class BenchNode {
   static final GroupId GROUP = GroupId.of("bench");
@@ -31,7 +31,7 @@ final class BenchNode {
 
   private BenchNode() {}
 
-  /** The flag of the JVMs that speak TLS. */
+  /** Returns the JVM flag that enables TLS on a server. */
   static String tlsFlag(Authority authority) {
     return "-D" + CERTIFICATES + "=" + authority.directory();
   }
@@ -45,7 +45,7 @@ final class BenchNode {
         .build();
   }
 
-  /** The flag of the JVMs that found a group with that {@code leaseBound}; 0 is no leases. */
+  /** Returns the JVM flag that sets {@code leaseBound} at bootstrap; 0 disables leases. */
   static String leaseFlag(long millis) {
     return "-D" + LEASE_MILLIS + "=" + millis;
   }

@@ -3,7 +3,7 @@ package io.bowline.raft.examples.bench;
 import java.util.Collection;
 import java.util.Locale;
 
-/** The bounds of a measurement: it says of each whether it is kept. */
+/** Checks measurements against their targets and prints each verdict. */
 final class Bounds {
   private boolean missed;
 
@@ -16,16 +16,16 @@ final class Bounds {
   }
 
   void hold(boolean kept, String what) {
-    System.out.println((kept ? "kept    " : "MISSED  ") + what);
+    System.out.println((kept ? "met     " : "MISSED  ") + what);
     missed |= !kept;
   }
 
-  /** 1 if one was missed. */
+  /** Returns 1 if any target was missed, otherwise 0. */
   int exitCode() {
     return missed ? 1 : 0;
   }
 
-  /** Of an even number, the higher of the two in the middle. */
+  /** Returns the median, taking the upper middle value for an even count. */
   static double median(Collection<? extends Number> values) {
     return values.stream().mapToDouble(Number::doubleValue).sorted().toArray()[values.size() / 2];
   }

@@ -1,8 +1,8 @@
 package io.bowline.raft.examples.bench;
 
-/** One measurement: what is asked, how large, how many at once. */
+/** One workload of the benchmark matrix: operation, payload size and number of concurrent calls. */
 record Cell(Op op, int payloadBytes, int outstanding) {
-  /** What is asked. */
+  /** The operation to measure. */
   enum Op {
     /** A command through the log. */
     WRITE,
@@ -10,7 +10,7 @@ record Cell(Op op, int payloadBytes, int outstanding) {
     READ
   }
 
-  /** For people and for JSON. */
+  /** Returns the label used in reports. */
   String name() {
     return op == Op.WRITE ? "write " + size(payloadBytes) : "read";
   }

@@ -15,8 +15,8 @@ import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps N calls outstanding: each is followed by the next from the completion of the one before. A
- * refused one waits a little before its next.
+ * A closed-loop load generator: keeps a fixed number of calls outstanding by starting a new call
+ * whenever one completes. Backs off briefly after a failed call.
  */
 final class ClosedLoop {
   private static final long RETRY_MILLIS = 10;
@@ -28,7 +28,7 @@ final class ClosedLoop {
   final LongAdder committed = new LongAdder();
   final LongAdder notCommitted = new LongAdder();
   final LongAdder unknown = new LongAdder();
-  private @Nullable AckTimes acks; // only where gaps are looked for: it costs a lock
+  private @Nullable AckTimes acks; // Optional, because recording takes a lock.
   private volatile boolean running;
   private volatile boolean measuring;
 
@@ -55,12 +55,15 @@ final class ClosedLoop {
     }
   }
 
-  /** One more call now, which nothing follows; for gaps that no slow call can hide. */
+  /**
+   * Sends one extra call outside the loop, so that recovery is seen even while all regular calls
+   * are stalled.
+   */
   void probe() {
     var unused = call.get().whenComplete((outcome, failure) -> count(outcome, System.nanoTime()));
   }
 
-  /** No more calls; waits for those in flight. Whether all of them ended. */
+  /** Stops sending and waits for outstanding calls. Returns whether all completed in time. */
   boolean drain(double seconds) {
     running = false;
     long deadline = System.nanoTime() + (long) (seconds * 1e9);
@@ -70,7 +73,7 @@ final class ClosedLoop {
     return inFlight.get() == 0;
   }
 
-  /** From now on latencies are kept, or no longer. */
+  /** Starts or stops latency recording. Starting discards earlier samples. */
   void measure(boolean on) {
     if (on) {
       latency.reset();
@@ -78,7 +81,7 @@ final class ClosedLoop {
     measuring = on;
   }
 
-  /** Of what was measured, in ns. */
+  /** Returns and resets the recorded latencies, in nanoseconds. */
   Histogram latencies() {
     return latency.getIntervalHistogram();
   }

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.LongAdder;
 
-/** A disk that counts bytes written, the zeros ahead of the log apart, and fdatasyncs. */
+/** A disk that counts data bytes, preallocated zero bytes and fsyncs. */
 final class CountingDisk extends ForwardingDisk {
   private static final ByteBuffer ZEROS = ByteBuffer.allocate(64 << 10).asReadOnlyBuffer();
 
@@ -21,7 +21,7 @@ final class CountingDisk extends ForwardingDisk {
     super(disk);
   }
 
-  /** Without the zeros. */
+  /** Returns the bytes written, excluding preallocation. */
   long bytesWritten() {
     return bytes.sum();
   }
@@ -39,7 +39,10 @@ final class CountingDisk extends ForwardingDisk {
     return new CountingFile(file);
   }
 
-  /** Room ahead of the log is written in pieces of that size at most; a block begins otherwise. */
+  /**
+   * Recognizes log preallocation, which writes at most 64 KiB of zeros at a time. A log block is
+   * never all zeros.
+   */
   private static boolean isZeros(ByteBuffer source) {
     int length = source.remaining();
     return length <= ZEROS.capacity() && source.mismatch(ZEROS.slice(0, length)) < 0;

@@ -9,9 +9,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The highest speed that this disk allows: one writer appends all that can be outstanding as one
- * group and makes it durable, over and over. With N outstanding no log of any design acknowledges
- * more than N for each fdatasync.
+ * Measures the upper bound that the disk puts on write throughput. One writer repeatedly appends
+ * and fsyncs N entries; with N calls outstanding, no log can acknowledge more per fsync.
  */
 final class DiskLimit {
   private static final int FILE_BYTES = 64 << 20;
@@ -20,7 +19,7 @@ final class DiskLimit {
 
   private DiskLimit() {}
 
-  /** Groups of {@code outstanding} entries of so many bytes; entries per second. */
+  /** Returns the throughput with {@code outstanding} entries per fsync. */
   static double entriesPerSecond(Path directory, int entryBytes, int outstanding, double seconds)
       throws IOException {
     Path file = directory.resolve("disk-limit");

@@ -27,7 +27,6 @@ final class Echo {
         .build();
   }
 
-  /** Says back what it hears. */
   private record Back(StreamObserver<byte[]> out) implements StreamObserver<byte[]> {
     @Override
     public void onNext(byte[] message) {
@@ -36,7 +35,7 @@ final class Echo {
 
     @Override
     public void onError(Throwable cause) {
-      // the client is gone: there is nobody to tell
+      // The client has disconnected, so no reply is possible.
     }
 
     @Override
@@ -45,7 +44,6 @@ final class Echo {
     }
   }
 
-  /** Messages are their bytes. */
   private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
     @Override
     public InputStream stream(byte[] value) {

@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The highest speed that gRPC allows between two processes: the same bytes go over one stream to an
- * echo and come back, packed into messages as a client that batches would. Nothing is stored.
+ * Measures the upper bound that gRPC puts on throughput, by sending batched payloads over one
+ * stream to an echo process that stores nothing.
  */
 final class EchoLimit implements AutoCloseable {
   static final int MAX_MESSAGE_BYTES = 64 << 20;
@@ -35,7 +35,7 @@ final class EchoLimit implements AutoCloseable {
     this.server =
         NodeProcess.start(LocalCluster.java(List.of("-Xmx1g"), mainClass, arguments), log);
     if (server.ask("ready?", Duration.ofSeconds(20)).isEmpty()) {
-      throw new IOException("the echo's process does not answer: see " + log);
+      throw new IOException("the echo server does not respond: see " + log);
     }
     this.channel =
         Grpc.newChannelBuilder("127.0.0.1:" + port, InsecureChannelCredentials.create())
@@ -45,8 +45,8 @@ final class EchoLimit implements AutoCloseable {
   }
 
   /**
-   * Both ends compile what they will run: a cold echo was seen below the cluster that it should
-   * limit. What is measured afterwards is of the same mix of message sizes.
+   * Warms up the JIT at both ends with typical message sizes. A cold echo server can be slower than
+   * the cluster.
    */
   void prewarm(double seconds) {
     for (int round = 0; round < 4; round++) {
@@ -56,7 +56,7 @@ final class EchoLimit implements AutoCloseable {
     }
   }
 
-  /** The best of some ways to pack what is outstanding into messages; payloads per second. */
+  /** Returns the best throughput among several batch sizes. */
   double payloadsPerSecond(int payloadBytes, int outstanding, double seconds) {
     double best = 0;
     for (int messages : MESSAGES) {
@@ -93,7 +93,7 @@ final class EchoLimit implements AutoCloseable {
     return rate;
   }
 
-  /** Sends each message again when it is back. */
+  /** Resends each message when its echo arrives. */
   private static final class Loop implements StreamObserver<byte[]> {
     private final LongAdder payloads = new LongAdder();
     private final int payloadsPerMessage;

@@ -6,7 +6,7 @@ import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import java.io.IOException;
 
-/** The echo's server process; its port is its one argument. */
+/** The echo server process: {@code EchoMain PORT}. */
 final class EchoMain {
   private EchoMain() {}
 

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description =
-        "Writes at full speed for minutes, draws disk and heap of each node, then times a restart.")
+        "Writes at full speed, charts each node's disk and heap use, then times a " + "restart.")
 final class Endurance implements Callable<Integer> {
   private static final Duration PATIENCE = Duration.ofMinutes(5);
   private static final double DRAIN_SECONDS = 30;
@@ -28,22 +28,32 @@ final class Endurance implements Callable<Integer> {
   private static final int SAMPLES_A_ROW = 10;
   private static final double MEBIBYTE = 1 << 20;
 
-  @Option(names = "--directory", defaultValue = "target/endurance", description = "Data, charts.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/endurance",
+      description = "Directory for data and charts.")
   Path directory = Path.of("target", "endurance");
 
-  @Option(names = "--minutes", defaultValue = "10", description = "Of load.")
+  @Option(names = "--minutes", defaultValue = "10", description = "Duration of the load.")
   double minutes;
 
-  @Option(names = "--payload", defaultValue = "1024", description = "Bytes of a command.")
+  @Option(names = "--payload", defaultValue = "1024", description = "Command size in bytes.")
   int payloadBytes;
 
-  @Option(names = "--outstanding", defaultValue = "1024", description = "Commands at once.")
+  @Option(
+      names = "--outstanding",
+      defaultValue = "1024",
+      description = "Number of concurrent commands.")
   int outstanding;
 
-  @Option(names = "--jvm", split = " ", defaultValue = "-Xmx1g", description = "The servers'.")
+  @Option(
+      names = "--jvm",
+      split = " ",
+      defaultValue = "-Xmx1g",
+      description = "JVM flags for the servers.")
   List<String> jvm = List.of();
 
-  /** What the nodes had at one instant: MiB by node. */
+  /** Disk and heap use of each node at one time, in MiB. */
   private record Moment(double seconds, List<Double> disk, List<Double> heap, long committed) {
     private String row() {
       return String.format(
@@ -112,7 +122,7 @@ final class Endurance implements Callable<Integer> {
     System.out.println("charts: " + directory.toAbsolutePath());
   }
 
-  /** Kills a follower and starts it again: how long until it has applied what its leader has. */
+  /** Kills and restarts a follower, and prints how long it takes to catch up. */
   private static void restart(LocalCluster nodes) throws IOException {
     int leader = nodes.awaitLeader(PATIENCE);
     int follower = (leader + 1) % nodes.size();
@@ -123,7 +133,7 @@ final class Endurance implements Callable<Integer> {
     double listening = (nodes.awaitListening(follower, PATIENCE) - begun) / 1e9;
     while (nodes.report(follower).map(Endurance::applied).orElse(0L) < applied) {
       if (System.nanoTime() - begun > PATIENCE.toNanos()) {
-        throw new IOException("a node does not come back: see " + nodes.log(follower));
+        throw new IOException("the restarted node did not catch up: see " + nodes.log(follower));
       }
       LockSupport.parkNanos(1_000_000);
     }

@@ -7,12 +7,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The standstills of a machine: by them a change of term is explained, or is not. */
+/** The JVM, disk and CPU stalls seen during a run, used to explain term changes. */
 record Evidence(List<Stall> stalls) {
-  /**
-   * Half of the default election timeout. No shorter stall costs an election unless something else
-   * is wrong.
-   */
+  /** Shortest stall that can explain an election: half the default election timeout. */
   static final long EXPLAINS_MILLIS = 500;
 
   private static final Pattern SAFEPOINT =
@@ -20,31 +17,31 @@ record Evidence(List<Stall> stalls) {
   private static final Pattern TOLD =
       Pattern.compile("stall (DISK|STANDSTILL) of (\\d+) ms ended at (\\d+)");
 
-  /** The kinds of standstill. */
+  /** The source of a stall. */
   enum Kind {
-    /** A JVM, by its own log. */
+    /** A safepoint pause reported in the JVM's log. */
     SAFEPOINT,
     /** A write or an fsync. */
     DISK,
-    /** A process, for whatever reason. */
+    /** A pause of the whole process, for any reason. */
     STANDSTILL,
-    /** The processors: what the host took of all of them within about a second. */
+    /** CPU time stolen by the hypervisor within about a second, summed over all CPUs. */
     STEAL
   }
 
-  /** It ended at {@code endMillis} since 1970. */
+  /** A stall of {@code millis} that ended at epoch time {@code endMillis}. */
   record Stall(Kind kind, long endMillis, long millis) {
     String line() {
       return "stall " + kind + " of " + millis + " ms ended at " + endMillis;
     }
   }
 
-  /** What makes a JVM write its safepoints to that file. */
+  /** Returns the JVM flag that logs safepoints to the file. */
   static String safepointFlag(String file) {
     return "-Xlog:safepoint:file=" + file + ":timemillis:filecount=0";
   }
 
-  /** Of the lines of a safepoint log, or of a server's log with those of {@link Stalls}. */
+  /** Parses a safepoint log, or the lines that {@link Stalls} wrote to a server log. */
   static List<Stall> read(Stream<String> lines) {
     List<Stall> found = new ArrayList<>();
     lines.forEach(
@@ -68,7 +65,7 @@ record Evidence(List<Stall> stalls) {
     return found;
   }
 
-  /** Those of which a part lies between two instants, ms since 1970. */
+  /** Returns the stalls that overlap the interval, given in epoch milliseconds. */
   Evidence between(long from, long to) {
     return new Evidence(
         stalls.stream()
@@ -80,7 +77,7 @@ record Evidence(List<Stall> stalls) {
     return stalls.stream().filter(one -> one.kind == kind).mapToLong(Stall::millis).max().orElse(0);
   }
 
-  /** The kinds of which one stall is long enough; empty if nothing explains an election. */
+  /** Returns the kinds of stall that lasted long enough to explain an election. */
   List<Kind> causes() {
     return Stream.of(Kind.values()).filter(kind -> longest(kind) >= EXPLAINS_MILLIS).toList();
   }
@@ -89,7 +86,8 @@ record Evidence(List<Stall> stalls) {
   public String toString() {
     return String.format(
         Locale.ROOT,
-        "longest safepoint %,d ms, write or fsync %s, standstill %s, steal in a second %,d ms",
+        "longest safepoint %,d ms, write or fsync %s, process pause %s, CPU steal "
+            + "per second %,d ms",
         longest(Kind.SAFEPOINT),
         told(Kind.DISK),
         told(Kind.STANDSTILL),

@@ -10,7 +10,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Kills the leader under load and looks for the gap in the acknowledgements. */
+/** Kills the leader under load and measures how long acknowledgements stop. */
 final class FailOver {
   private static final int OUTSTANDING = 64;
   private static final int PAYLOAD_BYTES = 32;
@@ -22,7 +22,9 @@ final class FailOver {
 
   private final BenchCluster cluster;
 
-  /** Gaps in ms, and how the calls of all rounds ended: committed, not committed, unknown. */
+  /**
+   * The gap after each kill, and the total counts of committed, not committed and unknown calls.
+   */
   record Result(List<Long> gapMillis, List<Long> outcomes) {
     String sentence() {
       if (gapMillis.isEmpty()) {
@@ -84,7 +86,8 @@ final class FailOver {
     long killed = System.nanoTime();
     cluster.nodes.process(leader).kill();
     long deadline = killed + PATIENCE.toNanos();
-    // what was on its way at the kill may still be answered: look for the gap once it flows again
+    // Replies already in flight can arrive after the kill, so wait for steady progress before
+    // measuring the gap.
     while (System.nanoTime() < deadline && !flowsAgain(acks, killed)) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
     }

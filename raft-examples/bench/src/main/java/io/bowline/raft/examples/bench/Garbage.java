@@ -20,18 +20,18 @@ import javax.management.ObjectName;
 import org.HdrHistogram.Histogram;
 
 /**
- * The work that one measurement left to the garbage collectors.
+ * Allocation and GC statistics for one measurement.
  *
- * @param perOp allocated for one operation
- * @param pauses of the servers' collectors
- * @param p99Millis of their lengths
- * @param worst the longest, and what the scheduler gave it
+ * @param perOp bytes allocated per operation
+ * @param pauses number of GC pauses on the servers
+ * @param p99Millis 99th percentile of the pause times
+ * @param worst the longest pause
  */
 record Garbage(Allocated perOp, int pauses, double p99Millis, Pause worst) {
   /**
-   * Bytes.
+   * Heap bytes allocated, by role.
    *
-   * @param followers all of them together
+   * @param followers sum over all followers
    */
   record Allocated(double client, double leader, double followers) {
     Allocated minus(Allocated before) {
@@ -49,7 +49,7 @@ record Garbage(Allocated perOp, int pauses, double p99Millis, Pause worst) {
     }
   }
 
-  /** One stop of a server; its CPU seconds come in steps of 10 ms. */
+  /** One GC pause. The CPU time has a resolution of 10 ms. */
   record Pause(double millis, double cpuSeconds) {
     private static final Pause NONE = new Pause(0, 0);
   }
@@ -68,12 +68,12 @@ record Garbage(Allocated perOp, int pauses, double p99Millis, Pause worst) {
   private static final Pattern CPU =
       Pattern.compile("GC\\((\\d+)\\) User=([\\d.]+)s Sys=([\\d.]+)s");
 
-  /** What makes a JVM write the log that {@link #pauses} reads. */
+  /** Returns the JVM flag that writes the GC log that {@link #pauses} parses. */
   static String flag(Path log) {
     return "-Xlog:gc,gc+cpu:file=" + log + ":timemillis";
   }
 
-  /** Allocated by the threads that live here. */
+  /** Returns the bytes allocated by this JVM's live threads. */
   static long allocatedBytes() {
     if (ManagementFactory.getThreadMXBean() instanceof com.sun.management.ThreadMXBean threads) {
       long sum = 0;
@@ -82,18 +82,18 @@ record Garbage(Allocated perOp, int pauses, double p99Millis, Pause worst) {
       }
       return sum;
     }
-    throw new IllegalStateException("this JVM does not count what it allocates: use HotSpot");
+    throw new IllegalStateException("this JVM does not report allocated bytes: use HotSpot");
   }
 
-  /** What is left in the heap by a full collection, made for this. */
+  /** Runs a full GC and returns the heap bytes still in use. */
   static long liveHeapBytes() {
     System.gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
   /**
-   * Of direct buffers, the JDK's and those that netty allocates past its count; the JVM needs
-   * {@link #TRACK_DIRECT}.
+   * Returns direct memory in use, including Netty allocations that bypass the JDK's counter.
+   * Requires {@link #TRACK_DIRECT}.
    */
   static long directBytes() {
     try {
@@ -106,7 +106,8 @@ record Garbage(Allocated perOp, int pauses, double p99Millis, Pause worst) {
                   new String[] {String[].class.getName()});
       Matcher other = DIRECT.matcher(summary.toString());
       if (!other.find()) {
-        throw new IllegalStateException("direct memory is not counted: give " + TRACK_DIRECT);
+        throw new IllegalStateException(
+            "native memory tracking is off: start the JVM with " + TRACK_DIRECT);
       }
       return Long.parseLong(other.group(1)) << 10;
     } catch (JMException e) {
@@ -114,7 +115,7 @@ record Garbage(Allocated perOp, int pauses, double p99Millis, Pause worst) {
     }
   }
 
-  /** What the last collection left in the heap, whichever it was; 0 before the first. */
+  /** Returns heap use after the latest GC of any kind, or 0 before the first. */
   static long heapBytesAfterCollection() {
     long newest = 0;
     long bytes = 0;
@@ -130,7 +131,7 @@ record Garbage(Allocated perOp, int pauses, double p99Millis, Pause worst) {
     return bytes;
   }
 
-  /** Of all pools those of the heap. */
+  /** Sums the used bytes of the heap pools. */
   private static long heapBytes(Map<String, MemoryUsage> pools) {
     return ManagementFactory.getMemoryPoolMXBeans().stream()
         .filter(pool -> pool.getType() == MemoryType.HEAP)
@@ -148,7 +149,7 @@ record Garbage(Allocated perOp, int pauses, double p99Millis, Pause worst) {
     return new Garbage(perOp, pauses.size(), lengths.getValueAtPercentile(99) / 1e3, worst);
   }
 
-  /** The pauses of a JVM between two instants, ms since 1970. */
+  /** Returns the logged pauses between two times, given in epoch milliseconds. */
   static List<Pause> pauses(Path log, long from, long to) throws IOException {
     List<String> lines = Files.readAllLines(log);
     List<Pause> found = new ArrayList<>();

@@ -29,7 +29,7 @@ final class GroupsCluster implements AutoCloseable {
   private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
   private final Map<Integer, RaftClient<byte[], Long>> clients = new TreeMap<>();
 
-  /** On fresh directories; nothing is started yet. */
+  /** Wipes the directory and configures the servers without starting them. */
   GroupsCluster(Path directory, int groups, boolean isShared, boolean isBalanced, List<String> jvm)
       throws IOException {
     LocalCluster.wipe(directory);
@@ -55,7 +55,7 @@ final class GroupsCluster implements AutoCloseable {
             });
   }
 
-  /** All at once; the seconds until each group serves on each of them. */
+  /** Starts all servers. Returns the seconds until every replica is healthy. */
   double start() throws IOException {
     nodes.startAll();
     return await("all groups serve", this::servesAll);
@@ -65,19 +65,19 @@ final class GroupsCluster implements AutoCloseable {
     return sum("serving") == (long) SIZE * groups;
   }
 
-  /** The seconds until that holds. */
+  /** Waits for the condition and returns the elapsed seconds. */
   double await(String what, BooleanSupplier holds) throws IOException {
     long began = System.nanoTime();
     while (!holds.getAsBoolean()) {
       if (System.nanoTime() - began > 3 * PATIENCE.toNanos()) {
-        throw new IOException("waited in vain until " + what + ": see " + nodes.log(0));
+        throw new IOException("timed out waiting until " + what + ": see " + nodes.log(0));
       }
       Wait.seconds(0.1);
     }
     return (System.nanoTime() - began) / 1e9;
   }
 
-  /** Nothing of one that is down. */
+  /** Sends a control command to a server. Returns an empty report if the server is down. */
   Report ask(int number, String question) {
     return Report.parse(
         nodes.process(number).isAlive()
@@ -85,7 +85,7 @@ final class GroupsCluster implements AutoCloseable {
             : "");
   }
 
-  /** All at the same time. */
+  /** Sends a control command to all servers in parallel. */
   List<Report> askAll(String question) {
     List<CompletableFuture<Report>> all =
         IntStream.range(0, SIZE)
@@ -101,7 +101,10 @@ final class GroupsCluster implements AutoCloseable {
     return askAll("status").stream().mapToLong(report -> report.number(figure)).sum();
   }
 
-  /** Whether those that run lead all groups, and none two more than another. */
+  /**
+   * Returns whether every group has a leader and the running hosts' leader counts differ by at most
+   * one.
+   */
   boolean isEven() {
     LongSummaryStatistics led =
         askAll("status").stream()
@@ -125,7 +128,7 @@ final class GroupsCluster implements AutoCloseable {
                 .open());
   }
 
-  /** One write to each group; how many have failed. */
+  /** Writes once to each group and returns the number of failures. */
   long writeToAll() {
     return IntStream.range(0, groups)
         .mapToObj(group -> client(group).submit(new byte[32]))
@@ -135,7 +138,10 @@ final class GroupsCluster implements AutoCloseable {
         .count();
   }
 
-  /** Writes a second of the first so many groups, with so many outstanding in all. */
+  /**
+   * Returns writes per second with {@code outstanding} calls divided among the first {@code busy}
+   * groups.
+   */
   double rate(int busy, int payloadBytes, int outstanding, double seconds) throws IOException {
     List<ClosedLoop> loops =
         IntStream.range(0, busy)

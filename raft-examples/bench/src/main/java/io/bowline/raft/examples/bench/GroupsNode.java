@@ -28,7 +28,8 @@ import java.util.stream.IntStream;
 
 /**
  * A server process with many groups: {@code NUMBER DIRECTORY GROUPS shared|own balanced|left
- * ADDRESS...}. With {@code own} each group has a directory, and a force, of its own.
+ * ADDRESS...}. With {@code own}, each group has its own log and fsyncs; {@code left} disables
+ * leader balancing.
  */
 final class GroupsNode {
   private static final long SNAPSHOT_EVERY_BYTES = 16 << 20;
@@ -77,7 +78,8 @@ final class GroupsNode {
       var unused =
           host.directory(data, StorageOptions.defaults(), (on, group) -> describe(group))
               .bootstrapOrResumeAll(groups, count -> {})
-              .thenAccept(outcome -> System.err.println("opened all but " + outcome.problems()));
+              .thenAccept(
+                  outcome -> System.err.println("groups opened; failures: " + outcome.problems()));
       return;
     }
     for (Map.Entry<GroupId, Membership> group : groups.entrySet()) {

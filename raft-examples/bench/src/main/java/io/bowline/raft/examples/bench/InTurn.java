@@ -9,13 +9,15 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A cluster that is measured for a few seconds whenever it is asked, and rests in between. Two such
- * processes, of two commits, take turns: what changes the machine's speed changes both.
+ * Measures a cluster on demand, to compare two commits. {@code compare.sh} alternates between two
+ * of these processes, so that drift in the machine's speed affects both equally.
  *
- * <p>{@code InTurn DIRECTORY} reads lines such as {@code WRITE 32 64 2.5} (operation, payload in
- * bytes, calls outstanding, seconds) and answers each with operations per second. Without a
- * directory it prints its class path. {@code compare.sh} compiles this file into the older commit
- * too, so it uses little of the bench.
+ * <p>{@code InTurn DIRECTORY} reads lines such as {@code WRITE 32 64 2.5} (operation, payload
+ * bytes, outstanding calls, seconds) and prints operations per second for each. Without a directory
+ * it prints its class path.
+ *
+ * <p>The script also compiles this file into the older commit, so the classes and members that it
+ * uses must keep their names.
  */
 final class InTurn {
   private static final int NODES = 3;
@@ -41,7 +43,7 @@ final class InTurn {
         System.out.println(measure(cluster, cell, Double.parseDouble(words[3])));
       }
     }
-    System.exit(0); // the client's threads would go on
+    System.exit(0); // Client threads would keep the JVM alive.
   }
 
   /** Operations per second of one window. */

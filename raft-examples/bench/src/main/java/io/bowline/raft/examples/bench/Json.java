@@ -2,7 +2,7 @@ package io.bowline.raft.examples.bench;
 
 import java.util.Locale;
 
-/** One flat JSON object, in the order of the calls. */
+/** Builds a flat JSON object with fields in insertion order. */
 final class Json {
   private final StringBuilder text = new StringBuilder("{");
 

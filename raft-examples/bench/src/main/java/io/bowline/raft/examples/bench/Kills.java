@@ -10,24 +10,27 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Shows what the death of a leader's process costs its clients. */
+/** Measures how long clients wait after the leader's process is killed. */
 @Command(
     name = "kills",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description = "Kills the leader with SIGKILL under an open load, again and again.")
+    description = "Repeatedly kills the leader with SIGKILL under a constant-rate load.")
 final class Kills implements Callable<Integer> {
   private static final long MEDIAN_MILLIS = 150;
 
   /** Two election timeouts. */
   private static final long WORST_MILLIS = 2_000;
 
-  /** The first steps of the new leader belong to the gap. */
+  /** Extra observation time, so that stalls just after the election count toward the gap. */
   private static final double AFTERMATH_SECONDS = 0.5;
 
   @Mixin Restarts restarts = new Restarts();
 
-  @Option(names = "--kills", defaultValue = "20", description = "How often.")
+  @Option(
+      names = "--kills",
+      defaultValue = "20",
+      description = "Number of times to kill the leader.")
   int kills;
 
   @Override
@@ -64,7 +67,7 @@ final class Kills implements Callable<Integer> {
     } while (leader != cluster.leader());
     long term = cluster.term();
     cluster.nodes.process(leader).kill();
-    Wait.seconds(AFTERMATH_SECONDS); // calls are made that the dead one cannot have answered
+    Wait.seconds(AFTERMATH_SECONDS); // Let calls start that only a new leader can answer.
     load.awaitBacklog();
     Wait.seconds(AFTERMATH_SECONDS);
     long gap = load.gaps.take().toMillis();

@@ -11,7 +11,7 @@ import org.knowm.xchart.XYChart;
 import org.knowm.xchart.XYChartBuilder;
 import org.knowm.xchart.style.markers.SeriesMarkers;
 
-/** Figures over seconds, one line for each, as an SVG file. */
+/** Plots metrics over time as an SVG line chart. */
 final class LineChart<T> {
   private final XYChart chart;
   private final List<T> samples;

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Figures of processes and file systems, from Linux. */
+/** Reads process and file system statistics on Linux. */
 final class Machine {
   private static final double TICKS_PER_SECOND = 100; // USER_HZ is 100 on every Linux
   private static final Pattern COMPILER = Pattern.compile("\\d+ \\(C[12] Compiler");
@@ -24,7 +24,7 @@ final class Machine {
     return seconds(Files.readString(Path.of("/proc/" + pid + "/stat")));
   }
 
-  /** The part of it that a JVM's compilers took. */
+  /** Returns the CPU seconds used by a JVM's JIT compiler threads. */
   static double compilerSeconds(long pid) throws IOException {
     double sum = 0;
     try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
@@ -40,23 +40,23 @@ final class Machine {
     try {
       return Files.readString(thread.resolve("stat"));
     } catch (IOException e) {
-      return ""; // it has ended meanwhile
+      return ""; // The thread has exited.
     }
   }
 
   private static double seconds(String stat) {
-    // the second field, the name, may hold blanks; what follows its bracket does not
+    // The second field, the name in parentheses, may contain spaces, so split after it.
     List<String> fields = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
     return (Long.parseLong(fields.get(11)) + Long.parseLong(fields.get(12))) / TICKS_PER_SECOND;
   }
 
-  /** For how long so far the host has run others on this machine's processors, all together. */
+  /** Returns the cumulative CPU time stolen by the hypervisor, summed over all CPUs. */
   static long stolenMillis() throws IOException {
     String all = Files.readAllLines(Path.of("/proc/stat")).get(0);
     return (long) (Long.parseLong(all.split(" +", -1)[8]) * 1000 / TICKS_PER_SECOND);
   }
 
-  /** Of all files below; one that goes meanwhile has none. */
+  /** Returns the size of a file tree. Files deleted concurrently count as empty. */
   static long bytes(File file) {
     File[] inside = file.listFiles();
     return inside == null ? file.length() : Stream.of(inside).mapToLong(Machine::bytes).sum();
@@ -115,11 +115,11 @@ final class Machine {
     try {
       return Files.readSymbolicLink(descriptor).toString();
     } catch (IOException e) {
-      return ""; // it was closed meanwhile
+      return ""; // The descriptor was closed concurrently.
     }
   }
 
-  /** Those that a process has open now. */
+  /** Returns the number of file descriptors that the process has open. */
   static int descriptors(long pid) {
     String[] all = new File("/proc/" + pid + "/fd").list();
     return all == null ? 0 : all.length;

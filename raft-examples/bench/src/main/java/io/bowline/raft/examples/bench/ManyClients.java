@@ -21,32 +21,39 @@ import org.HdrHistogram.Recorder;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * Shows that the clients of one process cost few threads and connections, however many they are.
- */
+/** Checks that thousands of clients in one process need only a few threads and connections. */
 @Command(
     name = "clients",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description = "Opens thousands of clients in this process; each writes at a pace of its own.")
+    description = "Opens thousands of clients in this process, each writing periodically.")
 final class ManyClients implements Callable<Integer> {
   private static final int NODES = 3;
   private static final int MOST_THREADS = 64;
   private static final long SECOND = 1_000_000_000L;
 
-  @Option(names = "--directory", defaultValue = "target/clients", description = "Data and logs.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/clients",
+      description = "Directory for data and logs.")
   Path directory = Path.of("target", "clients");
 
-  @Option(names = "--clients", defaultValue = "3000", description = "Over one transport.")
+  @Option(
+      names = "--clients",
+      defaultValue = "3000",
+      description = "Number of clients, sharing one transport.")
   int count;
 
-  @Option(names = "--opened", defaultValue = "60", description = "Clients a second.")
+  @Option(names = "--opened", defaultValue = "60", description = "Clients to open per second.")
   int openedASecond;
 
-  @Option(names = "--every", defaultValue = "1", description = "Seconds between two calls of one.")
+  @Option(names = "--every", defaultValue = "1", description = "Seconds between a client's calls.")
   int every;
 
-  @Option(names = "--seconds", defaultValue = "120", description = "Of calls, once all are open.")
+  @Option(
+      names = "--seconds",
+      defaultValue = "120",
+      description = "Duration of the load after all clients are open.")
   int seconds;
 
   private final LongAdder asked = new LongAdder();
@@ -103,7 +110,7 @@ final class ManyClients implements Callable<Integer> {
                     committed.increment();
                   } else {
                     if (failed.sum() == 0) {
-                      System.out.println("the first that failed: " + outcome);
+                      System.out.println("first failure: " + outcome);
                     }
                     failed.increment();
                   }
@@ -134,7 +141,7 @@ final class ManyClients implements Callable<Integer> {
         "threads of this process",
         ManagementFactory.getThreadMXBean().getPeakThreadCount(),
         MOST_THREADS);
-    bounds.atMost("its connections", (double) mostConnections, 2 * NODES);
+    bounds.atMost("connections of this process", (double) mostConnections, 2 * NODES);
     return bounds.exitCode();
   }
 }

@@ -17,14 +17,12 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * The cost and the speed of many groups on three hosts; docs/guide/multi-group.md has its figures.
- */
+/** Measures resource use and throughput with many groups on three hosts. */
 @Command(
     name = "groups",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description = "Many groups: at rest, busy, beside a hot one, and when a host dies.")
+    description = "Measures many groups: idle, busy, next to a hot group, and after a host fails.")
 final class ManyGroups implements Callable<Integer> {
   private static final int BUSY = 64;
   private static final int OUTSTANDING = 1_024;
@@ -37,26 +35,29 @@ final class ManyGroups implements Callable<Integer> {
     DEATH
   }
 
-  @Option(names = "--directory", defaultValue = "target/groups", description = "Data and logs.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/groups",
+      description = "Directory for data and logs.")
   Path directory = Path.of("target", "groups");
 
   @Option(
       names = "--parts",
       split = ",",
-      description = "Of ${COMPLETION-CANDIDATES}.",
+      description = "Scenarios to run: ${COMPLETION-CANDIDATES}.",
       showDefaultValue = CommandLine.Help.Visibility.NEVER)
   List<Part> parts = List.of(Part.values());
 
   @Option(
       names = "--rest",
       defaultValue = "60",
-      description = "Seconds before idle groups are measured, and for which they are.")
+      description = "Seconds to wait before measuring idle groups, and to measure them.")
   double rest;
 
   @Option(
       names = "--prewarm",
       defaultValue = "130",
-      description = "Seconds of each busy cluster: on two cores the compilers need so long.")
+      description = "Warm-up seconds for each busy cluster. The default suits two cores.")
   double prewarm;
 
   @Option(
@@ -88,12 +89,12 @@ final class ManyGroups implements Callable<Integer> {
 
   private void idle() throws IOException {
     try (GroupsCluster cluster = cluster("idle", 1_000, true, true)) {
-      bounds.atMost("seconds until 1,000 groups are founded and serve", cluster.start(), 30);
+      bounds.atMost("seconds to bootstrap 1,000 groups", cluster.start(), 30);
       bounds.atMost(
-          "elections and hand-overs for each group",
+          "elections and leadership transfers per group",
           (double) cluster.sum("elections") / cluster.groups,
           1.5);
-      cluster.await("the leaders are even", cluster::isEven);
+      cluster.await("leaders are balanced", cluster::isEven);
       Wait.seconds(rest);
       double[] cpu = new double[GroupsCluster.SIZE];
       for (int number = 0; number < cpu.length; number++) {
@@ -104,16 +105,16 @@ final class ManyGroups implements Callable<Integer> {
         costs(cluster, number, cpu[number]);
       }
       stop(cluster);
-      bounds.atMost("seconds until all serve again", cluster.start(), 30);
+      bounds.atMost("seconds to restart all groups", cluster.start(), 30);
       bounds.atMost(
-          "elections and hand-overs for each group",
+          "elections and leadership transfers per group",
           (double) cluster.sum("elections") / cluster.groups,
           1.5);
       standStill(cluster);
     }
   }
 
-  /** All groups lose their leaders at once. */
+  /** Pauses every host, so that all groups lose their leaders at once. */
   private void standStill(GroupsCluster cluster) throws IOException {
     long elections = cluster.sum("elections");
     IntStream.range(0, GroupsCluster.SIZE).forEach(number -> cluster.nodes.process(number).pause());
@@ -121,28 +122,30 @@ final class ManyGroups implements Callable<Integer> {
     IntStream.range(0, GroupsCluster.SIZE)
         .forEach(number -> cluster.nodes.process(number).resume());
     bounds.atMost(
-        "seconds until all serve after all hosts have stood still for 3 s",
+        "seconds to recover after pausing all hosts for 3 s",
         cluster.await(
-            "they have elected again",
+            "the groups have elected new leaders",
             () -> cluster.sum("elections") > elections + cluster.groups / 2 && cluster.servesAll()),
         30);
   }
 
   private void costs(GroupsCluster cluster, int number, double cpuBefore) throws IOException {
     long pid = cluster.nodes.process(number).pid();
-    String name = cluster.nodes.name(number) + " at rest, ";
+    String name = cluster.nodes.name(number) + " idle, ";
     double each = cluster.groups;
     bounds.atMost(name + "% of a core", 100 * (Machine.cpuSeconds(pid) - cpuBefore) / rest, 5);
     try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
       bounds.atMost(name + "threads", (double) threads.count(), 32);
     }
     bounds.atMost(
-        name + "KiB of disk a group",
+        name + "KiB of disk per group",
         Machine.bytes(cluster.nodes.data(number).toFile()) / each / 1024,
         256);
     bounds.atMost(
-        name + "KiB of heap a group", cluster.ask(number, "heap").number("heap") / each / 1024, 64);
-    bounds.atMost(name + "descriptors a group", Machine.descriptors(pid) / each, 3);
+        name + "KiB of heap per group",
+        cluster.ask(number, "heap").number("heap") / each / 1024,
+        64);
+    bounds.atMost(name + "descriptors per group", Machine.descriptors(pid) / each, 3);
   }
 
   private void stop(GroupsCluster cluster) {
@@ -154,7 +157,7 @@ final class ManyGroups implements Callable<Integer> {
     bounds.atMost("seconds until all have stopped", (System.nanoTime() - began) / 1e9, 30);
   }
 
-  /** One group has a directory of its own, as it would. */
+  /** Compares 64 groups on a shared log with a single group on its own log. */
   private void busy() throws IOException {
     try (GroupsCluster many = cluster("many", BUSY, true, false);
         GroupsCluster one = cluster("one", 1, false, false)) {
@@ -165,7 +168,7 @@ final class ManyGroups implements Callable<Integer> {
       }
       if (parts.contains(Part.BUSY)) {
         for (int bytes : List.of(32, 1024)) {
-          compare(bytes + " B, 64 groups by one", many, one, bytes, 1);
+          compare(bytes + " B, 64 groups / one group", many, one, bytes, 1);
         }
       }
       if (parts.contains(Part.HOT)) {
@@ -184,13 +187,17 @@ final class ManyGroups implements Callable<Integer> {
       List.of(many, one, apart).forEach(cluster -> cluster.askAll("slow"));
       for (int bytes : List.of(32, 1024)) {
         compare(
-            bytes + " B, 5 ms a force, 64 groups by 64 with a force each", many, apart, bytes, 8);
-        compare(bytes + " B, 5 ms a force, 64 groups by one", many, one, bytes, 0.7);
+            bytes + " B, 5 ms per fsync, 64 groups, shared log / separate logs",
+            many,
+            apart,
+            bytes,
+            8);
+        compare(bytes + " B, 5 ms per fsync, 64 groups / one group", many, one, bytes, 0.7);
       }
     }
   }
 
-  /** In turn; the median of five windows each. */
+  /** Checks the ratio of two clusters' median throughput over five alternating windows. */
   private void compare(
       String what, GroupsCluster first, GroupsCluster second, int bytes, double least)
       throws IOException {
@@ -211,7 +218,7 @@ final class ManyGroups implements Callable<Integer> {
   private void hot(GroupsCluster cluster) {
     long elections = cluster.sum("elections");
     p99BesideAHotOne(
-        cluster, (int) (prewarm / 5), new LongAdder()); // other branches, compiled anew
+        cluster, (int) (prewarm / 5), new LongAdder()); // Warm up the code paths of this workload.
     p99OfOthers(cluster, 3);
     double quiet = p99OfOthers(cluster, 10);
     LongAdder written = new LongAdder();
@@ -220,13 +227,14 @@ final class ManyGroups implements Callable<Integer> {
     bounds.atMost(
         String.format(
             Locale.ROOT,
-            "p99 of 63 groups beside one with %,d writes a second, by their quiet one (%.1f and %.1f ms)",
+            "p99 of 63 groups with / without a hot group at %,d writes/s (%.1f and " + "%.1f ms)",
             rate,
             beside,
             quiet),
         beside / quiet,
         3);
-    bounds.atMost("elections meanwhile", (double) (cluster.sum("elections") - elections), 0);
+    bounds.atMost(
+        "elections during the hot-group test", (double) (cluster.sum("elections") - elections), 0);
   }
 
   private static double p99BesideAHotOne(GroupsCluster cluster, int seconds, LongAdder written) {
@@ -240,7 +248,10 @@ final class ManyGroups implements Callable<Integer> {
     return p99;
   }
 
-  /** In ms, of about 500 writes a second, to one group after the other. */
+  /**
+   * Returns the p99 latency in milliseconds of about 500 writes per second, sent round-robin to all
+   * but the hot group.
+   */
   private static double p99OfOthers(GroupsCluster cluster, int seconds) {
     Recorder latency = new Recorder(3);
     List<CompletableFuture<?>> calls = new ArrayList<>();
@@ -264,24 +275,24 @@ final class ManyGroups implements Callable<Integer> {
       for (long end = System.nanoTime() + (long) (prewarm * 0.15e9); System.nanoTime() < end; ) {
         cluster.writeToAll();
       }
-      cluster.await("the leaders are even", cluster::isEven);
-      Wait.seconds(3); // they rest
+      cluster.await("leaders are balanced", cluster::isEven);
+      Wait.seconds(3); // Let the groups quiesce.
       bounds.atLeast(
           "groups that the host leads", (double) cluster.ask(0, "status").number("leading"), 100);
       long began = System.nanoTime();
       cluster.nodes.process(0).kill();
       bounds.atMost("writes that fail", (double) cluster.writeToAll(), 0);
       bounds.atMost(
-          "seconds from its death until each group has taken a write",
+          "seconds from the kill until every group has committed a write",
           (System.nanoTime() - began) / 1e9,
           2);
-      cluster.await("the leaders are even", cluster::isEven);
-      bounds.atMost("seconds until the leaders are even", (System.nanoTime() - began) / 1e9, 60);
+      cluster.await("leaders are balanced", cluster::isEven);
+      bounds.atMost("seconds until leaders are balanced", (System.nanoTime() - began) / 1e9, 60);
       cluster.nodes.start(0);
       bounds.atMost(
-          "seconds from its return until they are even again",
+          "seconds from the restart until leaders are balanced",
           cluster.await(
-              "it leads again",
+              "the restarted host leads its share of groups",
               () -> cluster.isEven() && cluster.ask(0, "status").number("leading") > 0),
           60);
     }

@@ -6,9 +6,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import org.HdrHistogram.Histogram;
 
-/** Takes one row of a running cluster: warm-up at the row's own load, then the window. */
+/** Measures one workload on a running cluster, after warming up with that workload. */
 final class Meter {
-  private static final int WARM_OUTSTANDING = 64; // so that N = 1 is not measured on cold code
+  // A single outstanding call warms up the JIT too slowly.
+  private static final int WARM_OUTSTANDING = 64;
   private static final double DRAIN_SECONDS = 15;
   private static final long TICK_NANOS = 100_000_000;
 
@@ -24,7 +25,7 @@ final class Meter {
     this.millisDone = millisDone;
   }
 
-  /** Compiles what is hot. */
+  /** Runs load so that the JIT compiles the write path. */
   void prewarm(double prewarmSeconds) {
     ClosedLoop loop = new ClosedLoop(cluster.client, Cell.Op.WRITE, 32);
     loop.start(256);
@@ -32,7 +33,7 @@ final class Meter {
     loop.drain(DRAIN_SECONDS);
   }
 
-  /** The row, without limits yet. */
+  /** Returns the result without disk and gRPC baselines. */
   Row measure(Cell cell) throws IOException {
     warm(cell);
     ClosedLoop loop = new ClosedLoop(cluster.client, cell.op(), cell.payloadBytes());

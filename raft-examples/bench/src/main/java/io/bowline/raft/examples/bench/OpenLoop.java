@@ -15,15 +15,15 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * Sixteen clients write 32 bytes at a rate that does not care for answers, each call with a
- * deadline of 10 s. A reply is the count of all commands, so each number must be told exactly once.
+ * An open-loop load generator: 16 clients write 32-byte commands at a fixed rate, without waiting
+ * for replies. Each reply is the running command count, which exposes lost or duplicated writes.
  */
 final class OpenLoop implements AutoCloseable {
   private static final int CLIENTS = 16;
   private static final Duration DEADLINE = Duration.ofSeconds(10);
   private static final int WARM_STEPS = 10;
 
-  /** As many as a session keeps replies. */
+  /** Matches the number of replies that a session caches. */
   private static final int IN_FLIGHT = 4_096;
 
   final Gaps gaps = new Gaps();
@@ -36,11 +36,11 @@ final class OpenLoop implements AutoCloseable {
   private final LongAdder sent = new LongAdder();
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failed = new LongAdder();
-  private final BitSet told = new BitSet(); // guarded by itself; bit 0 is the first of this load
+  private final BitSet told = new BitSet(); // Guarded by itself. Bit 0 is this load's first reply.
   private final long countBefore;
   private volatile String lastFailure = "";
 
-  /** Nobody else may write from now on. */
+  /** Opens the clients. The final check assumes that no other client writes from now on. */
   OpenLoop(BenchCluster cluster, boolean standby) throws IOException, InterruptedException {
     this.cluster = cluster;
     this.transport = cluster.transport();
@@ -56,11 +56,11 @@ final class OpenLoop implements AutoCloseable {
               .timeout(DEADLINE)
               .maxInFlight(IN_FLIGHT)
               .open());
-      count(clients.get(i)); // it has found the leader
+      count(clients.get(i)); // Discover the leader before the load starts.
     }
   }
 
-  /** Rises to that rate within so long, while code is compiled, and stays there. */
+  /** Ramps up to the rate over the given time, to warm up the JIT, and leaves the load running. */
   void start(int perSecond, double seconds) {
     pace.start(clients.stream().<Runnable>map(client -> () -> write(client)).toList());
     for (int step = 1; step <= WARM_STEPS; step++) {
@@ -85,17 +85,17 @@ final class OpenLoop implements AutoCloseable {
       }
       acknowledged.increment();
     } else {
-      lastFailure = "; the last: " + outcome;
+      lastFailure = "; last failure: " + outcome;
       failed.increment();
     }
   }
 
-  /** Of the writes that were acknowledged since this was asked last, in ns. */
+  /** Returns the write latencies recorded since the previous call, in nanoseconds. */
   Histogram takeLatencies() {
     return latency.getIntervalHistogram();
   }
 
-  /** Waits until as many calls have ended as were made by now; their deadline bounds it. */
+  /** Waits until the number of completed calls reaches the number sent so far. */
   void awaitBacklog() throws IOException {
     long made = sent.sum();
     long deadline = System.nanoTime() + 2 * DEADLINE.toNanos();
@@ -107,7 +107,7 @@ final class OpenLoop implements AutoCloseable {
     }
   }
 
-  /** Sends no more: no call may have failed, and none may be lost or applied twice. */
+  /** Stops the load and checks that no call failed, was lost or was applied twice. */
   void end(Bounds bounds) throws IOException, InterruptedException {
     pace.close();
     awaitBacklog();
@@ -118,7 +118,7 @@ final class OpenLoop implements AutoCloseable {
     }
     bounds.hold(
         failed.sum() == 0, failed.sum() + " of " + sent.sum() + " calls failed" + lastFailure);
-    // one that failed may have been applied
+    // A failed call may still have been applied.
     bounds.hold(
         distinct == acknowledged.sum() && applied >= distinct && applied <= sent.sum(),
         "nothing is lost or doubled: "

@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Measures the memory of a node, one part of which does a tenth of the work that is offered. */
+/** Measures a node's memory use when one component can handle only a tenth of the offered load. */
 @Command(
     name = "overload",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description = "Offers ten times what a part of a node can do; draws heap and waiting bytes.")
+    description = "Overloads one component of a node tenfold and charts heap use and queued bytes.")
 final class Overload implements Callable<Integer> {
-  /** What is slow. */
+  /** The component to slow down. {@code READER} is the callback that consumes outcomes. */
   enum Part {
     APPLY,
     DISK,
@@ -45,19 +45,25 @@ final class Overload implements Callable<Integer> {
   private static final long TICK_NANOS = 5_000_000L;
   private static final int SECONDS_BETWEEN_COLLECTIONS = 5;
 
-  @Option(names = "--directory", defaultValue = "target/overload", description = "Data, charts.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/overload",
+      description = "Directory for data and charts.")
   Path directory = Path.of("target", "overload");
 
   @Option(names = "--slow", defaultValue = "APPLY", description = "${COMPLETION-CANDIDATES}")
   Part slow = Part.APPLY;
 
-  @Option(names = "--minutes", defaultValue = "10", description = "Of load.")
+  @Option(names = "--minutes", defaultValue = "10", description = "Duration of the load.")
   double minutes;
 
-  @Option(names = "--payload", defaultValue = "1024", description = "Bytes of a command.")
+  @Option(names = "--payload", defaultValue = "1024", description = "Command size in bytes.")
   int payloadBytes;
 
-  @Option(names = "--capacity", defaultValue = "500", description = "Calls/s of the slow part.")
+  @Option(
+      names = "--capacity",
+      defaultValue = "500",
+      description = "Calls per second that the slow component handles.")
   int capacity;
 
   private volatile @Nullable Refusal lastRefusal;
@@ -107,7 +113,10 @@ final class Overload implements Callable<Integer> {
         .bootstrap(Membership.of(Member.voter(NodeId.of("n1"), address)));
   }
 
-  /** A leader whose disk takes a group of writes for longer than this would step down. */
+  /**
+   * Raises the election timeout for the slow disk, because a leader steps down if a write takes
+   * longer.
+   */
   private RaftConfig config() {
     RaftConfig.Builder defaults = RaftConfig.builder();
     return slow == Part.DISK
@@ -119,7 +128,7 @@ final class Overload implements Callable<Integer> {
     return 1_000_000_000L / capacity;
   }
 
-  /** Open load: what is refused is not asked again, and nobody waits for anybody. */
+  /** Proposes at a fixed rate, without waiting for outcomes or retrying refused calls. */
   private List<Sample> load(RaftNode<byte[], Long> node, Waiting waiting) {
     byte[] payload = new byte[payloadBytes];
     List<Sample> samples = new ArrayList<>();

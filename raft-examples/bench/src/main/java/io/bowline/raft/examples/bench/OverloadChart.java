@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** Heap and waiting bytes over time, and beside them what became of the calls. */
+/** Charts memory use and call outcomes for {@link Overload}. */
 final class OverloadChart {
   private OverloadChart() {}
 

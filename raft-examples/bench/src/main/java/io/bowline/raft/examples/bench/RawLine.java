@@ -35,7 +35,8 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * An attacker's connection: HTTP/2 by hand, from an address of its choice. It believes any node.
+ * A minimal HTTP/2 client that lets {@link Attacker} write raw frames and choose its source
+ * address. It does not verify the server's certificate.
  */
 final class RawLine implements AutoCloseable {
   static final String CLIENT = "bowline.raft.v1.Client/Requests";
@@ -45,7 +46,7 @@ final class RawLine implements AutoCloseable {
   static final int SETTINGS = 4;
   static final int FRAME_BYTES = 16_384;
 
-  /** All that went to the node, as somebody on the way would see it; of the first 16 KiB. */
+  /** The first 16 KiB sent, as they appeared on the wire. */
   final ByteArrayOutputStream overheard = new ByteArrayOutputStream();
 
   private final Socket plain = new Overheard();
@@ -67,7 +68,9 @@ final class RawLine implements AutoCloseable {
     }
   }
 
-  /** With the certificate in that directory, if there is one. */
+  /**
+   * Creates a TLS context that presents the certificate in the directory, if the directory exists.
+   */
   static SSLContext context(Path held) throws IOException, GeneralSecurityException {
     char[] none = {};
     KeyStore store = KeyStore.getInstance("JKS");
@@ -94,7 +97,9 @@ final class RawLine implements AutoCloseable {
     return context;
   }
 
-  /** Each handshake is a whole one, which costs the node most. */
+  /**
+   * Performs a full TLS handshake. Avoids session resumption, which would be cheaper for the node.
+   */
   RawLine tls(SSLContext context) throws IOException {
     SSLSocket secure =
         (SSLSocket)
@@ -110,7 +115,7 @@ final class RawLine implements AutoCloseable {
     return preface();
   }
 
-  /** The node's, behind {@link #tls}. */
+  /** Returns the server's certificate. Call after {@link #tls}. */
   Certificate certificate() throws IOException {
     return ((SSLSocket) socket).getSession().getPeerCertificates()[0];
   }
@@ -137,7 +142,7 @@ final class RawLine implements AutoCloseable {
     out.write(body);
   }
 
-  /** The number of a new stream. */
+  /** Opens a stream and returns its ID. */
   int open(String method) throws IOException {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
     block.writeBytes(new byte[] {(byte) 0x83, (byte) 0x87}); // RFC 7541 §6.1: POST, https
@@ -152,7 +157,7 @@ final class RawLine implements AutoCloseable {
             "content-type",
             "application/grpc");
     for (int i = 0; i < words.size(); i++) {
-      block.writeBytes(new byte[1 - i % 2]); // §6.2.2
+      block.writeBytes(new byte[1 - i % 2]); // RFC 7541 §6.2.2: literal header
       block.write(words.get(i).length());
       block.writeBytes(words.get(i).getBytes(UTF_8));
     }
@@ -165,12 +170,12 @@ final class RawLine implements AutoCloseable {
     return lastStream;
   }
 
-  /** Says that a message of that length follows. */
+  /** Writes the gRPC length prefix of a message. */
   void announce(int stream, int length) throws IOException {
     frame(DATA, 0, stream, ByteBuffer.allocate(5).put((byte) 0).putInt(length).array());
   }
 
-  /** Of at most a frame. */
+  /** Sends a message, which must fit in one frame. */
   void send(int stream, MessageLite.Builder message) throws IOException {
     byte[] bytes = message.build().toByteArray();
     announce(stream, bytes.length);
@@ -178,8 +183,8 @@ final class RawLine implements AutoCloseable {
   }
 
   /**
-   * Sends what waits, and reads: whether the node says a hello before it closes, ends a stream or
-   * is silent.
+   * Flushes output and returns whether the node replies with a hello. Throws on disconnection or
+   * timeout.
    */
   boolean isGreeted() throws IOException {
     out.flush();
@@ -195,7 +200,10 @@ final class RawLine implements AutoCloseable {
     }
   }
 
-  /** From now on all that comes is read, and has room: only TCP holds either side back. */
+  /**
+   * Opens the flow-control windows and discards all further input in the background, leaving only
+   * TCP backpressure.
+   */
   void listen() throws IOException {
     frame(
         SETTINGS,
@@ -217,7 +225,7 @@ final class RawLine implements AutoCloseable {
     reader.start();
   }
 
-  /** A reset. */
+  /** Closes the connection with a TCP reset. */
   @Override
   public void close() {
     try {

@@ -17,12 +17,12 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Shows what each mode of reading costs, beside writes, in a group with leases. */
+/** Compares the cost of each read mode and of writes, in a group with leases. */
 @Command(
     name = "reads",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description = "Measures writes and each read mode in short windows that take turns.")
+    description = "Measures writes and each read mode in short, alternating windows.")
 final class ReadModes implements Callable<Integer> {
   private static final double LEASE_P50 = 0.7;
   private static final double SPREAD_CPU = 1.3;
@@ -31,7 +31,10 @@ final class ReadModes implements Callable<Integer> {
   private static final byte[] COMMAND = new byte[32];
   private static final byte[] QUERY = new byte[0];
 
-  @Option(names = "--directory", defaultValue = "target/reads", description = "Data and logs.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/reads",
+      description = "Directory for data and logs.")
   Path directory = Path.of("target", "reads");
 
   @Option(names = "--outstanding", split = ",", defaultValue = "1,64,1024")
@@ -41,19 +44,26 @@ final class ReadModes implements Callable<Integer> {
       names = "--spread",
       split = ",",
       defaultValue = "64,1024",
-      description = "Outstanding of each of the three clients that read at once.")
+      description = "Outstanding calls per client when three clients read concurrently.")
   List<Integer> spread = List.of();
 
-  @Option(names = "--seconds", defaultValue = "0.6", description = "Of each window.")
+  @Option(
+      names = "--seconds",
+      defaultValue = "0.6",
+      description = "Length of each measurement window.")
   double seconds;
 
-  @Option(names = "--rounds", defaultValue = "7", description = "Windows of each row.")
+  @Option(names = "--rounds", defaultValue = "7", description = "Number of windows per workload.")
   int rounds;
 
-  @Option(names = "--warmup-rounds", defaultValue = "5", description = "Rounds that do not count.")
+  @Option(names = "--warmup-rounds", defaultValue = "5", description = "Initial rounds to discard.")
   int warmupRounds;
 
-  @Option(names = "--jvm", split = " ", defaultValue = "-Xmx1g", description = "The servers'.")
+  @Option(
+      names = "--jvm",
+      split = " ",
+      defaultValue = "-Xmx1g",
+      description = "JVM flags for the servers.")
   List<String> jvm = List.of();
 
   private final List<Series> table = new ArrayList<>();
@@ -64,7 +74,8 @@ final class ReadModes implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     List<String> flags = new ArrayList<>(jvm);
     flags.add(BenchNode.leaseFlag(LEASE_MILLIS));
-    flags.add("-XX:-UseDynamicNumberOfCompilerThreads"); // the time of one that ends would count
+    // An exited compiler thread's CPU time would count as server time.
+    flags.add("-XX:-UseDynamicNumberOfCompilerThreads");
     Bounds bounds = new Bounds();
     try (BenchCluster cluster = new BenchCluster(directory, 3, flags);
         GrpcClientTransport transport = GrpcClientTransport.plaintext()) {
@@ -138,7 +149,7 @@ final class ReadModes implements Callable<Integer> {
     checks.add(
         bounds ->
             bounds.atMost(
-                "servers' CPU a read, one at each node / all at the leader, 3 x " + each,
+                "server CPU per read, spread over all nodes / leader only, 3 x " + each,
                 apart.over(together, Series.Window::cpuMicros),
                 SPREAD_CPU));
   }
@@ -153,7 +164,9 @@ final class ReadModes implements Callable<Integer> {
     return series;
   }
 
-  /** Forwards and backwards in turn: no row always comes behind the same one. */
+  /**
+   * Runs all rounds, reversing the order each time so that no workload always follows the same one.
+   */
   private void measure(BenchCluster cluster) throws IOException {
     List<Series> order = new ArrayList<>(table);
     for (int round = 1; round <= warmupRounds + rounds; round++) {

@@ -39,13 +39,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Times the restart of a node with a long log, beside the speed of its disk and of CRC32C. */
+/** Compares the recovery speed of a node with a long log to raw disk and CRC32C throughput. */
 @Command(
     name = "restart",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description =
-        "Fills the log of a node, and times in turn its disk and how the node comes back.")
+    description = "Fills a node's log, then compares recovery speed with raw disk reads.")
 final class Restart implements Callable<Integer> {
   private static final int WINDOW = 256;
   private static final int CHUNK = 1 << 20;
@@ -53,33 +52,33 @@ final class Restart implements Callable<Integer> {
   private static final int PAGE = 4096;
   private static final Path DROP_CACHES = Path.of("/proc/sys/vm/drop_caches");
 
-  @Option(names = "--directory", defaultValue = "target/restart", description = "Data.")
+  @Option(names = "--directory", defaultValue = "target/restart", description = "Data directory.")
   Path directory = Path.of("target", "restart");
 
-  @Option(names = "--mib", defaultValue = "4096", description = "Of the log.")
+  @Option(names = "--mib", defaultValue = "4096", description = "Log size in MiB.")
   int mebibytes;
 
-  @Option(names = "--payload", defaultValue = "16384", description = "Bytes of a command.")
+  @Option(names = "--payload", defaultValue = "16384", description = "Command size in bytes.")
   int payloadBytes;
 
-  @Option(names = "--rounds", defaultValue = "5", description = "Of reading it and coming back.")
+  @Option(names = "--rounds", defaultValue = "5", description = "Number of restarts to measure.")
   int rounds;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
   /**
-   * This memory, and a node's for the same purpose, is had before caches are dropped: after that
-   * the machine's free memory is in small pieces, and a disk slower by up to three into those.
+   * Allocated before the page cache is dropped, like the node's scan buffers. Afterwards free
+   * memory is fragmented, and reads into it are up to three times slower.
    */
   private final ByteBuffer largeChunk =
       ByteBuffer.allocateDirect(LARGE_CHUNK + PAGE).alignedSlice(PAGE).slice(0, LARGE_CHUNK);
 
   /**
-   * One round, MiB/s.
+   * Throughput in one round, in MiB/s.
    *
-   * @param disk the log, read in order
-   * @param recovered until the node was open
-   * @param applied until everything was applied, the election among it
+   * @param disk sequential read of the log files
+   * @param recovered measured until the node is open
+   * @param applied measured until all entries are applied, including the election
    */
   private record Round(double disk, double recovered, double applied) {}
 
@@ -87,11 +86,11 @@ final class Restart implements Callable<Integer> {
   public Integer call() throws Exception {
     if (rounds < 1) {
       throw new CommandLine.ParameterException(
-          spec.commandLine(), "--rounds=" + rounds + ": at least 1");
+          spec.commandLine(), "--rounds=" + rounds + ": must be at least 1");
     }
     LocalCluster.wipe(directory);
     Files.createDirectories(directory);
-    scanSeconds(); // has the memory for it, see largeChunk
+    scanSeconds(); // Allocate the scan buffers early; see largeChunk.
     String address = "127.0.0.1:" + Ports.free(1).get(0);
     fill(address);
     System.out.printf(
@@ -116,7 +115,7 @@ final class Restart implements Callable<Integer> {
     print("median", median);
     System.out.printf(
         Locale.ROOT,
-        "CRC32C: %,.0f MiB/s; recovered at %.2f of the lower%n",
+        "CRC32C: %,.0f MiB/s; recovery speed / min(disk, CRC32C): %.2f%n",
         checksum,
         median.recovered / Math.min(median.disk, checksum));
     return 0;
@@ -206,7 +205,10 @@ final class Restart implements Callable<Integer> {
     return (System.nanoTime() - begin) / 1e9;
   }
 
-  /** False where this process may not: then what was written may still be in memory. */
+  /**
+   * Drops the page cache. Returns false without permission, in which case reads may come from
+   * memory.
+   */
   private static boolean dropCaches() {
     try {
       Files.writeString(DROP_CACHES, "1");
@@ -231,8 +233,8 @@ final class Restart implements Callable<Integer> {
   }
 
   /**
-   * MiB/s, by the best of three ways: through new pages of the cache, past it, and as a node reads,
-   * which checks nothing here.
+   * Returns the best MiB/s of buffered reads, direct I/O, and the node's own scan without
+   * checksums.
    */
   private double diskSpeed() throws IOException {
     dropCaches();
@@ -271,7 +273,7 @@ final class Restart implements Callable<Integer> {
     return secondsSince(begin);
   }
 
-  /** Of as many bytes, all in memory. */
+  /** Times CRC32C over as many in-memory bytes as the log holds. */
   private double checksumSeconds() throws IOException {
     CRC32C crc = new CRC32C();
     byte[] chunk = new byte[CHUNK];

@@ -7,26 +7,34 @@ import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
-/** The options and steps of the measurements in which nodes end and come back under load. */
+/** Options and steps shared by the benchmarks that restart nodes under load. */
 final class Restarts {
   /**
-   * No second compiler, which would take two processors for a minute after each start; no first
-   * touch of memory within a collection; large pages, for the kernel frees a dead process's memory
-   * before it resets its connections.
+   * Server flags that reduce noise. C2 is off because it occupies two CPUs for a minute after each
+   * start. The heap is pre-touched to avoid page faults during GC. Huge pages speed up exit,
+   * because the kernel frees a dead process's memory before resetting its connections.
    */
   private static final String FLAGS =
       "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms384m -Xmx384m -Xmn16m -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages -XX:MetaspaceSize=256m -Dbowline.log=INFO";
 
-  @Option(names = "--directory", defaultValue = "target/restarts", description = "Data and logs.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/restarts",
+      description = "Directory for data and logs.")
   Path directory = Path.of("target", "restarts");
 
   @Option(
       names = "--rate",
       defaultValue = "13000",
-      description = "Writes a second: a quarter of what the bench reaches with 32 B x 64.")
+      description =
+          "Writes per second. The default is about a quarter of the peak with 64 "
+              + "concurrent 32-byte writes.")
   int rate;
 
-  @Option(names = "--lease-millis", defaultValue = "0", description = "leaseBound; 0: no leases.")
+  @Option(
+      names = "--lease-millis",
+      defaultValue = "0",
+      description = "The group's leaseBound; 0 disables leases.")
   long leaseMillis;
 
   @Option(
@@ -39,10 +47,17 @@ final class Restarts {
   @Option(names = "--warmup", defaultValue = "10", description = "Seconds of rising load.")
   double warmup;
 
-  @Option(names = "--rest", defaultValue = "1", description = "Seconds before the next node ends.")
+  @Option(
+      names = "--rest",
+      defaultValue = "1",
+      description = "Seconds to wait before stopping the next node.")
   double rest;
 
-  @Option(names = "--jvm", split = " ", defaultValue = FLAGS, description = "The servers'.")
+  @Option(
+      names = "--jvm",
+      split = " ",
+      defaultValue = FLAGS,
+      description = "JVM flags for the servers.")
   List<String> jvm = List.of();
 
   BenchCluster cluster() throws IOException {
@@ -57,7 +72,9 @@ final class Restarts {
     return new BenchCluster(directory, 3, flags);
   }
 
-  /** That node is the next to end. A snapshot keeps its start as short as the first one's. */
+  /**
+   * Prepares to stop the node. Takes a snapshot so that restart time does not grow with the log.
+   */
   void prepare(BenchCluster cluster, OpenLoop load, int node) throws IOException {
     cluster.ask(node, "snapshot");
     Wait.seconds(rest);
@@ -66,10 +83,11 @@ final class Restarts {
   }
 
   /**
-   * The longest gaps, in ms, while a node takes processors that would be another machine's.
+   * The longest acknowledgement gaps, in milliseconds, while a restarting node competes for this
+   * machine's CPUs.
    *
-   * @param starting until its JVM has opened the group
-   * @param catchingUp from then until it has applied what the leader had
+   * @param starting until the node has opened the group
+   * @param catchingUp from then until it has caught up with the leader
    */
   record ComingUp(long starting, long catchingUp) {}
 
@@ -78,7 +96,7 @@ final class Restarts {
     cluster.ask(node, "status");
     long starting = load.gaps.take().toMillis();
     cluster.awaitFollowing(node);
-    cluster.awaitFollowing(node); // and what came meanwhile
+    cluster.awaitFollowing(node); // Also wait for entries committed during the first wait.
     return new ComingUp(starting, load.gaps.take().toMillis());
   }
 }

@@ -8,12 +8,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Shows what it costs clients if all nodes are ended in good order and started again, in turn. */
+/** Measures how long clients wait during a graceful rolling restart. */
 @Command(
     name = "rolling",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description = "Restarts one node after the other by SIGTERM under an open load.")
+    description = "Restarts each node with SIGTERM under a constant-rate load.")
 final class RollingRestarts implements Callable<Integer> {
   /** Below a tenth of an election timeout. */
   private static final long GAP_MILLIS = 99;
@@ -36,7 +36,8 @@ final class RollingRestarts implements Callable<Integer> {
         OpenLoop load = new OpenLoop(cluster, restarts.standby)) {
       load.start(restarts.rate, restarts.warmup);
       System.out.println(
-          "| round | node | was | ended after ms | gap ms | while its JVM starts ms | while it catches up ms |\n|---|---|---|---|---|---|---|");
+          "| round | node | role | exited after ms | gap ms | while its JVM starts "
+              + "ms | while it catches up ms |\n|---|---|---|---|---|---|---|");
       for (int round = 1; round <= rounds; round++) {
         for (int node = 0; node < cluster.nodes.size(); node++) {
           restart(cluster, load, round, node);
@@ -44,8 +45,8 @@ final class RollingRestarts implements Callable<Integer> {
       }
       load.end(bounds);
     }
-    bounds.atLeast("leaders among those that ended", leaders, rounds);
-    String what = "longest gap from a SIGTERM to a second after the end, ms";
+    bounds.atLeast("leaders restarted", leaders, rounds);
+    String what = "longest gap between SIGTERM and one second after exit, ms";
     if (restarts.leaseMillis == 0) {
       bounds.atMost(what, (double) longestMillis, GAP_MILLIS);
     } else {
@@ -63,7 +64,7 @@ final class RollingRestarts implements Callable<Integer> {
     long begin = System.nanoTime();
     process.terminate();
     if (!process.awaitExit(EXIT_SECONDS)) {
-      throw new IOException("SIGTERM does not end a server: see " + cluster.nodes.log(node));
+      throw new IOException("a server did not exit after SIGTERM: see " + cluster.nodes.log(node));
     }
     long ended = (System.nanoTime() - begin) / 1_000_000;
     Wait.seconds(1);

@@ -4,17 +4,17 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * One line of the table.
+ * The result of measuring one workload.
  *
- * @param entriesPerForce entries that the leader's one fdatasync made durable; 0 for reads
- * @param cpuSecondsPerMillion of all servers, for a million operations, without JIT compilers
- * @param compilerCores how many processors the servers' JIT compilers kept busy
- * @param bytesPerOp written by all servers, without the zeros ahead of their logs
- * @param zerosPerOp those
- * @param outcomes committed, not committed, unknown
- * @param diskLimit operations per second that the disk allows; 0 if it limits nothing
- * @param echoLimit operations per second that gRPC allows
- * @param garbage what it left to the collectors
+ * @param entriesPerForce entries per fsync on the leader; 0 for reads
+ * @param cpuSecondsPerMillion server CPU time per million operations, excluding JIT compilation
+ * @param compilerCores average CPUs used by the servers' JIT compilers
+ * @param bytesPerOp bytes written by all servers, excluding log preallocation
+ * @param zerosPerOp zero bytes written to preallocate logs
+ * @param outcomes counts of committed, not committed and unknown calls
+ * @param diskLimit raw disk operations per second; 0 for reads
+ * @param echoLimit raw gRPC operations per second
+ * @param garbage allocation and GC statistics
  */
 record Row(
     Cell cell,
@@ -38,7 +38,7 @@ record Row(
           + "| CPU s/1M | JIT cores | RSS MiB | B written/op | zeros/op | ok / refused / unknown | share of the limit    |\n"
           + "|---|---|---|---|---|---|---|---|---|---|---|---|---|---|";
 
-  /** What the measurement said, once the limits are known. */
+  /** Returns a copy with the given baselines, in operations per second. */
   Row within(double disk, double echo) {
     return new Row(
         cell,

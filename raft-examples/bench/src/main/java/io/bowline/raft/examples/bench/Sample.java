@@ -3,10 +3,10 @@ package io.bowline.raft.examples.bench;
 import java.util.Locale;
 
 /**
- * One second of an overloaded node.
+ * Metrics for one second of overload.
  *
- * @param heapBytes what the last collection left
- * @param waitingBytes of calls that the node has taken on
+ * @param heapBytes heap in use after the latest GC
+ * @param waitingBytes size of the admitted calls that are still pending
  */
 record Sample(
     double seconds,

@@ -10,7 +10,7 @@ import io.bowline.raft.disk.ForwardingDiskFile;
 import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** A disk that forces one file at a time, each for 5 ms at least, from when it is told to. */
+/** A disk that, in slow mode, runs one fsync at a time and makes each take at least 5 ms. */
 final class SerialDisk extends ForwardingDisk {
   private static final double SECONDS = 0.005;
 

@@ -12,7 +12,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 
-/** The windows of one kind of call, taken in turn with those of other kinds. */
+/** Repeated measurements of one workload, interleaved with those of other workloads. */
 final class Series {
   private static final double LEAD_IN_SECONDS = 0.1;
   private static final double DRAIN_SECONDS = 15;
@@ -20,7 +20,7 @@ final class Series {
   /** Makes one call of one client. */
   interface Call extends Supplier<CompletableFuture<Outcome<Long>>> {}
 
-  /** One window; the processor time is that of all servers, their compilers aside. */
+  /** One measurement. CPU time is per call, summed over all servers, excluding JIT compilation. */
   record Window(double perSecond, double p50Micros, double p99Micros, double cpuMicros) {}
 
   private final String name;
@@ -28,7 +28,7 @@ final class Series {
   private final List<Call> clients;
   private final List<Window> windows = new ArrayList<>();
 
-  /** Each of the clients keeps so many calls outstanding. */
+  /** Creates a series in which each client keeps {@code outstanding} calls in flight. */
   Series(String name, int outstanding, List<Call> clients) {
     this.name = name;
     this.outstanding = outstanding;
@@ -49,7 +49,7 @@ final class Series {
     Histogram latencies = new Histogram(3);
     long calls = 0;
     for (ClosedLoop loop : loops) {
-      loop.drain(0); // all stop together
+      loop.drain(0); // Stop every loop before waiting for any.
     }
     for (ClosedLoop loop : loops) {
       if (!loop.drain(DRAIN_SECONDS) || loop.notCommitted.sum() + loop.unknown.sum() > 0) {
@@ -66,12 +66,15 @@ final class Series {
             (cluster.usage().cpuSeconds() - cpuBefore) * 1e6 / calls));
   }
 
-  /** Those so far were the warm-up. */
+  /** Discards the measurements taken during warm-up. */
   void forget() {
     windows.clear();
   }
 
-  /** The median of this one's figure over the other's, round by round: drift cancels out. */
+  /**
+   * Returns the median per-round ratio of a metric to that of another series. Pairing by round
+   * cancels drift in machine speed.
+   */
   double over(Series other, ToDoubleFunction<Window> figure) {
     return Bounds.median(
         IntStream.range(0, windows.size())
@@ -82,7 +85,7 @@ final class Series {
             .toList());
   }
 
-  /** Medians of its windows. */
+  /** Formats the medians as a table row. */
   String row() {
     return String.format(
         Locale.ROOT,

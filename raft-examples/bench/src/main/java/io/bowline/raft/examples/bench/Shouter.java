@@ -16,8 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * A client without manners, on a connection of its own: it sends what it is told to, whatever comes
- * back.
+ * A client with its own connection that keeps sending commands even when the server refuses them.
  */
 final class Shouter implements ClientTransport.Listener, AutoCloseable {
   private static final long TIMEOUT_NANOS = 10_000_000_000L;
@@ -34,12 +33,12 @@ final class Shouter implements ClientTransport.Listener, AutoCloseable {
   private final ClientTransport.Connection connection;
   private volatile boolean isFull;
 
-  /** Whether each answer is followed by another command. */
+  /** Whether each reply triggers another command. */
   volatile boolean answersBack;
 
   volatile boolean wasClosed;
 
-  /** Returns when it has a session at that leader. */
+  /** Connects to the leader and blocks until a session is open. */
   Shouter(String address) {
     connection = transport.connect(address, this);
     opened.orTimeout(30, TimeUnit.SECONDS).join();
@@ -50,7 +49,7 @@ final class Shouter implements ClientTransport.Listener, AutoCloseable {
     session.orTimeout(30, TimeUnit.SECONDS).join();
   }
 
-  /** What the node does not read, so that there is no room for it, is lost. */
+  /** Sends {@code count} commands, or drops them if the send queue is full. */
   synchronized void shout(int count) {
     if (isFull) {
       return;
@@ -66,7 +65,7 @@ final class Shouter implements ClientTransport.Listener, AutoCloseable {
               new SessionHeader(session.join(), key, sequence, Math.max(1, sequence - 64)),
               COMMAND));
     }
-    isFull = true; // before it is asked: room may come at once
+    isFull = true; // Set before sending, because writable() may clear it before send() returns.
     if (connection.send(batch)) {
       isFull = false;
     }

@@ -13,26 +13,29 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Ten times what a cluster can do, by 200 clients that take no hint, and one client that asks. The
- * servers have one processor, the clients the other.
+ * Measures goodput when 200 clients that never back off offer ten times the cluster's capacity, and
+ * checks that a well-behaved client is still served. Servers and clients run on separate CPUs.
  */
 @Command(
     name = "shouting",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description = "Offers a cluster ten times what it can do.")
+    description = "Measures goodput under ten times the cluster's capacity.")
 final class Shouting implements Callable<Integer> {
   private static final int SHOUTERS = 200;
   private static final int OUTSTANDING = 64;
   private static final double ROUND_SECONDS = 0.05;
 
-  @Option(names = "--directory", defaultValue = "target/shouting", description = "Data and logs.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/shouting",
+      description = "Directory for data and logs.")
   Path directory = Path.of("target", "shouting");
 
-  @Option(names = "--seconds", defaultValue = "15", description = "Of each load.")
+  @Option(names = "--seconds", defaultValue = "15", description = "Duration of each load level.")
   double seconds;
 
-  @Option(names = "--prewarm", defaultValue = "40", description = "Seconds before.")
+  @Option(names = "--prewarm", defaultValue = "40", description = "Warm-up seconds.")
   double prewarm;
 
   private final List<Shouter> shouters = new ArrayList<>();
@@ -53,14 +56,15 @@ final class Shouting implements Callable<Integer> {
       cluster.separate();
       long term = cluster.term();
       System.out.println(
-          "| load | offered a second | done a second | refused or unknown | the one that asks: calls | failed | p99 ms |\n|---|---|---|---|---|---|---|");
+          "| load | offered/s | committed/s | refused or unknown | well-behaved "
+              + "client: calls | failed | p99 ms |\n|---|---|---|---|---|---|---|");
       double most = measure(cluster, OUTSTANDING + " outstanding each", 0);
       shouters.forEach(shouter -> shouter.answersBack = false);
       Wait.seconds(1);
-      most = Math.max(most, measure(cluster, "as much, open", most));
-      double under = measure(cluster, "ten times as much", 10 * most);
-      bounds.atLeast("goodput at ten times the load, by the best before", under / most, 0.8);
-      bounds.atMost("terms that began", (double) (cluster.term() - term), 0);
+      most = Math.max(most, measure(cluster, "same rate, open loop", most));
+      double under = measure(cluster, "ten times the rate", 10 * most);
+      bounds.atLeast("goodput at tenfold load / peak goodput", under / most, 0.8);
+      bounds.atMost("term changes", (double) (cluster.term() - term), 0);
       bounds.atMost(
           "connections that were closed",
           (double) shouters.stream().filter(shouter -> shouter.wasClosed).count(),
@@ -75,7 +79,7 @@ final class Shouting implements Callable<Integer> {
     return shouters.stream().map(of).mapToLong(LongAdder::sum).sum();
   }
 
-  /** The goodput. */
+  /** Runs one load level and returns the committed writes per second. */
   private double measure(BenchCluster cluster, String name, double offered) {
     ClosedLoop asker = new ClosedLoop(cluster.client, Cell.Op.WRITE, 32);
     asker.measure(true);
@@ -98,12 +102,13 @@ final class Shouting implements Callable<Integer> {
         lost,
         asker.latencies().getValueAtPercentile(99) / 1e6);
     if (lost > 0 || asker.committed.sum() < seconds) {
-      bounds.hold(false, "the one that asks is answered each time, and within a second on average");
+      bounds.hold(
+          false, "every call of the well-behaved client commits, within a second on average");
     }
     return goodput;
   }
 
-  /** Each in its turn; who is late does not wait. */
+  /** Sends from the clients round-robin on a fixed schedule, without pausing when late. */
   private void offer(double perSecond, long begin) {
     if (perSecond == 0) {
       Wait.seconds(seconds);

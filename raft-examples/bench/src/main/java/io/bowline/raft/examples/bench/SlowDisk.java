@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.locks.LockSupport;
 
-/** A disk on which what was written becomes durable at so many bytes a second. */
+/** A disk that delays each fsync to limit throughput to a given number of bytes per second. */
 final class SlowDisk extends ForwardingDisk {
   private final long bytesPerSecond;
 
@@ -32,7 +32,7 @@ final class SlowDisk extends ForwardingDisk {
 
     @Override
     public void write(ByteBuffer bytes, long position) throws IOException {
-      unforced += isZeros(bytes) ? 0 : bytes.remaining(); // laid ahead of the log, for nobody yet
+      unforced += isZeros(bytes) ? 0 : bytes.remaining(); // Preallocation does not count.
       super.write(bytes, position);
     }
 

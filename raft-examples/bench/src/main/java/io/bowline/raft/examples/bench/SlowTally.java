@@ -4,7 +4,7 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.StateMachine;
 import java.util.concurrent.locks.LockSupport;
 
-/** Counts commands, each in its time. */
+/** A state machine that counts commands and sleeps for a fixed time on each. */
 final class SlowTally implements StateMachine<byte[], Long> {
   private final long nanosEach;
   private long count;

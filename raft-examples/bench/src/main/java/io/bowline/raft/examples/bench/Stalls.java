@@ -8,17 +8,14 @@ import io.bowline.raft.disk.ForwardingDiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/**
- * A server's own evidence: it writes a line to stderr whenever its disk, or the whole process, has
- * stood still. {@link Evidence} reads them.
- */
+/** Logs disk stalls and process pauses of a server to stderr, for {@link Evidence} to parse. */
 final class Stalls extends ForwardingDisk {
   private static final String PROPERTY = "bench.stalls";
 
-  /** The flag of a JVM that is to watch. */
+  /** The JVM flag that enables monitoring. */
   static final String FLAG = "-D" + PROPERTY + "=true";
 
-  /** Shorter ones are not told. */
+  /** Shorter stalls are not logged. */
   static final long TOLD_MILLIS = 20;
 
   private static final double NAP_SECONDS = 0.01;
@@ -27,7 +24,7 @@ final class Stalls extends ForwardingDisk {
     super(disk);
   }
 
-  /** Without {@link #FLAG} it is the same disk, and nothing is watched. */
+  /** Starts monitoring if {@link #FLAG} is set; otherwise returns the disk unchanged. */
   static Disk watchedIfAsked(Disk disk) {
     if (!Boolean.getBoolean(PROPERTY)) {
       return disk;
@@ -38,7 +35,10 @@ final class Stalls extends ForwardingDisk {
     return new Stalls(disk);
   }
 
-  /** A thread that needs nothing but a processor is late only if all of the process is. */
+  /**
+   * Sleeps in a loop. This thread needs only a CPU, so a late wake-up means that the whole process
+   * paused.
+   */
   private static void nap() {
     while (true) {
       long due = System.nanoTime() + (long) (NAP_SECONDS * 1e9);
@@ -59,7 +59,7 @@ final class Stalls extends ForwardingDisk {
     return new WatchedFile(file);
   }
 
-  /** Writes count too: those that go past the page cache wait for the disk. */
+  /** Times writes as well as fsyncs, because direct I/O writes block on the disk. */
   private static final class WatchedFile extends ForwardingDiskFile {
     WatchedFile(DiskFile file) {
       super(file);

@@ -14,57 +14,75 @@ import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Shows that a follower which keeps its connections and does nothing costs the others nothing. */
+/**
+ * Checks that a frozen follower with open connections neither slows the leader nor grows its
+ * memory.
+ */
 @Command(
     name = "stopped",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description =
-        "Stops a follower with SIGSTOP for minutes under an open load, and watches the leader.")
+        "Freezes a follower with SIGSTOP under a constant-rate load and monitors " + "the leader.")
 final class StoppedFollower implements Callable<Integer> {
   private static final double LEAST_THROUGHPUT = 0.95;
   private static final double MOST_P99 = 1.2;
 
-  /** Flat: so many MiB more than when it had settled; netty takes direct memory in steps of 4. */
+  /** Allowed growth of heap or direct memory. Netty allocates direct memory in steps of 4 MiB. */
   private static final long FLAT_MEBIBYTES = 8;
 
-  /** Compilers and the allocator of the C library keep what they once needed. */
+  /**
+   * Allowed growth of resident memory, which is larger because the JIT and malloc retain freed
+   * memory.
+   */
   private static final long FLAT_RESIDENT_MEBIBYTES = 32;
 
   private static final double MAXIMUM_SECONDS = 5;
   private static final double DRAIN_SECONDS = 30;
 
-  @Option(names = "--directory", defaultValue = "target/stopped", description = "Data and logs.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/stopped",
+      description = "Directory for data and logs.")
   Path directory = Path.of("target", "stopped");
 
-  @Option(names = "--minutes", defaultValue = "10", description = "For which it is stopped.")
+  @Option(
+      names = "--minutes",
+      defaultValue = "10",
+      description = "How long the follower stays frozen.")
   double minutes;
 
   @Option(
       names = "--rate",
       defaultValue = "0",
-      description = "Writes a second; 0: half of what 32 B x 64 reach after the warm-up.")
+      description =
+          "Writes per second; 0 means half the measured peak with 64 concurrent 32-byte"
+              + " writes.")
   int rate;
 
-  @Option(names = "--warmup", defaultValue = "45", description = "Seconds at full speed.")
+  @Option(names = "--warmup", defaultValue = "45", description = "Warm-up seconds at full speed.")
   double warmup;
 
   @Option(
       names = "--row",
       defaultValue = "60",
       description =
-          "Seconds of a row: one comes before the stop, and memory settles in the first behind it.")
+          "Seconds per report row. One row precedes the freeze; the next sets the "
+              + "memory baseline.")
   double rowSeconds;
 
-  /** A heap that is touched at the start: else resident memory shows how far it has been used. */
+  /** The heap is pre-touched so that first use of its pages does not look like memory growth. */
   @Option(
       names = "--jvm",
       split = " ",
       defaultValue = "-Xms512m -Xmx512m -XX:+AlwaysPreTouch",
-      description = "The servers'.")
+      description = "JVM flags for the servers.")
   List<String> jvm = List.of();
 
-  /** A time of load, and the leader at its end; in MiB, of the log the most within it. */
+  /**
+   * One report interval. Sizes are the leader's, in MiB: memory at the end, and the log at its
+   * peak.
+   */
   private record Span(
       double seconds, Histogram latencies, long heap, long direct, long resident, long log) {
     double perSecond() {
@@ -94,8 +112,7 @@ final class StoppedFollower implements Callable<Integer> {
     try (BenchCluster cluster = new BenchCluster(directory, 3, flags)) {
       int maximum = maximum(cluster);
       int offered = rate > 0 ? rate : maximum / 2;
-      System.out.printf(
-          Locale.ROOT, "32 B x 64 reach %,d writes/s; offered: %,d%n", maximum, offered);
+      System.out.printf(Locale.ROOT, "peak: %,d writes/s; offered: %,d%n", maximum, offered);
       try (OpenLoop load = new OpenLoop(cluster, false)) {
         load.start(offered, warmup / 3);
         measure(cluster, load, bounds);
@@ -125,7 +142,8 @@ final class StoppedFollower implements Callable<Integer> {
     long term = cluster.term();
     System.out.println(
         "| stopped for s | writes/s | p50 ms | p99 ms | heap after GC MiB | direct MiB | resident MiB | log MiB |\n|---|---|---|---|---|---|---|---|");
-    cluster.ask(leader, "memory"); // what the question itself loads is not growth
+    // The first query loads classes, which must not count as growth.
+    cluster.ask(leader, "memory");
     Span before = span(cluster, load, leader);
     before.print("before");
     List<Span> during = new ArrayList<>();
@@ -142,13 +160,13 @@ final class StoppedFollower implements Callable<Integer> {
     cluster.awaitFollowing(follower);
     System.out.printf(
         Locale.ROOT,
-        "it has caught up %.1f s after SIGCONT%n",
+        "the follower caught up %.1f s after SIGCONT%n",
         (System.nanoTime() - resumed) / 1e9);
     bounds.atMost("changes of term", (double) (cluster.term() - term), 0);
     judge(before, during, bounds);
   }
 
-  /** Ends with a full collection, whose pause belongs to no row. */
+  /** Measures one interval, then runs a full GC whose pause is excluded from the latencies. */
   private Span span(BenchCluster cluster, OpenLoop load, int leader) throws IOException {
     load.awaitBacklog();
     load.takeLatencies();
@@ -176,7 +194,7 @@ final class StoppedFollower implements Callable<Integer> {
     bounds.atMost("growth of direct memory, MiB", growth(during, Span::direct), FLAT_MEBIBYTES);
     bounds.atMost(
         "growth of resident memory, MiB", growth(during, Span::resident), FLAT_RESIDENT_MEBIBYTES);
-    // docs/operations/configuration.md
+    // The log size limit from docs/operations/configuration.md.
     double logBytes =
         2.5 * SnapshotConfig.defaults().everyLogBytes()
             + 5 * StorageOptions.defaults().segmentBytes();
@@ -191,7 +209,7 @@ final class StoppedFollower implements Callable<Integer> {
         MOST_P99);
   }
 
-  /** Over what it was at the end of the first row. */
+  /** Returns the metric's peak minus its value in the first interval. */
   private static double growth(List<Span> spans, ToLongFunction<Span> figure) {
     return most(spans, figure) - figure.applyAsLong(spans.get(0));
   }

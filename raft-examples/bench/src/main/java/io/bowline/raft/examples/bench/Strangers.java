@@ -26,20 +26,22 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The cost of each {@link Attack} on the leader. The servers share one processor; honest clients
- * and the attacker, at nice 19, share the other, where it burns as much between attacks. An attack
- * whose p99 is over the bound in its first seconds goes on for a minute, and is judged by all of
- * its writes, the first ones too: code that a JVM meets for the first time is slow once.
+ * Measures the effect of each {@link Attack} on the leader and on legitimate clients.
+ *
+ * <p>The servers share one CPU. The clients share another with the attacker, which runs at nice 19
+ * and spins between attacks. If p99 latency misses its target at first, the attack is extended to a
+ * minute and evaluated over all its writes, because code is slow the first time that a JVM runs it.
  */
 @Command(
     name = "strangers",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description = "Attacks a cluster in each way, beside honest clients, and prints what it cost.")
+    description =
+        "Measures how hostile traffic affects a local cluster and its legitimate clients.")
 final class Strangers implements Callable<Integer> {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /** The compilers yield: what an attack runs for the first time has them work for seconds. */
+  /** JIT threads get low priority, because each new attack triggers seconds of compilation. */
   private static final List<String> SERVERS =
       List.of(
           "-Xms256m",
@@ -55,9 +57,11 @@ final class Strangers implements Callable<Integer> {
   private static final int MOST_DESCRIPTORS = 256;
   private static final int MOST_MIB = 160;
   private static final String HEADER =
-      "| tried | connections | hellos heard | descriptors | memory MiB | leader's CPU | p99 ms, quiet | under it | times | a new client, ms | log lines |\n|---|---|---|---|---|---|---|---|---|---|---|";
+      "| attack | connections | handshakes | descriptors | memory MiB | leader CPU "
+          + "| baseline p99 ms | attack p99 ms | ratio | new client ms | log lines "
+          + "|\n|---|---|---|---|---|---|---|---|---|---|---|";
 
-  /** Of the leader and the honest clients, over some seconds. */
+  /** The leader's resource use and the legitimate clients' latencies over one interval. */
   private record Window(
       Histogram latencies,
       double cpu,
@@ -69,7 +73,7 @@ final class Strangers implements Callable<Integer> {
       return latencies.getValueAtPercentile(99) / 1e6;
     }
 
-    /** With the writes and descriptors of an earlier one. */
+    /** Merges in the latencies and peak descriptor count of an earlier window. */
     Window with(Window earlier) {
       Histogram all = latencies.copy();
       all.add(earlier.latencies);
@@ -78,26 +82,32 @@ final class Strangers implements Callable<Integer> {
     }
   }
 
-  @Option(names = "--directory", defaultValue = "target/strangers", description = "Data and logs.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/strangers",
+      description = "Directory for data and logs.")
   Path directory = Path.of("target", "strangers");
 
-  @Option(names = "--rate", defaultValue = "1000", description = "Honest writes a second.")
+  @Option(names = "--rate", defaultValue = "1000", description = "Legitimate writes per second.")
   int rate;
 
   @Option(
       names = "--seconds",
       defaultValue = "8",
-      description = "Of each attack, and of the quiet before it.")
+      description = "Duration of each attack and of the baseline before it.")
   double seconds;
 
-  /** Compilers that yield take long: after 45 s the first attack still met their work. */
-  @Option(names = "--prewarm", defaultValue = "150", description = "Seconds of each cluster.")
+  /** Low-priority JIT threads need a long warm-up; 45 s is not enough. */
+  @Option(
+      names = "--prewarm",
+      defaultValue = "150",
+      description = "Warm-up seconds for each cluster.")
   double prewarm;
 
   @Option(
       names = "--attacks",
       split = ",",
-      description = "Of ${COMPLETION-CANDIDATES}.",
+      description = "Attacks to run: ${COMPLETION-CANDIDATES}.",
       showDefaultValue = CommandLine.Help.Visibility.NEVER)
   List<Attack> attacks = List.of(Attack.values());
 
@@ -132,7 +142,7 @@ final class Strangers implements Callable<Integer> {
         NodeProcess attacker = attacker(cluster)) {
       honest.start(rate, 1);
       for (long end = System.nanoTime() + (long) (prewarm * 2e9 / 3); System.nanoTime() < end; ) {
-        newClientMillis(cluster); // a node that has served for a while has seen handshakes
+        newClientMillis(cluster); // Warm up the handshake code.
       }
       cluster.separate();
       long term = cluster.term();
@@ -149,9 +159,9 @@ final class Strangers implements Callable<Integer> {
             watch(cluster, honest, seconds),
             "");
         bounds.hold(
-            showsItsFile(cluster, cluster.authority), "the leader shows its new certificate");
+            showsItsFile(cluster, cluster.authority), "the leader presents its new certificate");
       }
-      bounds.atMost("terms that began", (double) (cluster.term() - term), 0);
+      bounds.atMost("term changes", (double) (cluster.term() - term), 0);
       honest.end(bounds);
     }
   }
@@ -210,8 +220,8 @@ final class Strangers implements Callable<Integer> {
       under = watch(cluster, honest, LONG_SECONDS - seconds).with(under);
     }
     Report did = Report.parse(attacker.ask("rest", PATIENCE).orElseThrow());
-    Wait.seconds(attack.end == Attack.End.LOAD ? 3 : 0); // until what it has left is worked off
-    if (!first.isEmpty()) { // as long as the attack, or that meets more of the machine's moods
+    Wait.seconds(attack.end == Attack.End.LOAD ? 3 : 0); // Let the backlog drain.
+    if (!first.isEmpty()) { // Extend the baseline too, so that both see equal machine noise.
       Histogram behind = watch(cluster, honest, LONG_SECONDS - seconds).latencies();
       quiet.latencies().add(behind);
     }
@@ -252,7 +262,10 @@ final class Strangers implements Callable<Integer> {
             under.lines() - quiet.lines()));
   }
 
-  /** Memory and a new client are looked at behind the seconds that count, for both disturb. */
+  /**
+   * Measures one window. Probes memory and a new client only afterwards, because both disturb
+   * latency.
+   */
   private static Window watch(BenchCluster cluster, OpenLoop honest, double seconds)
       throws IOException, InterruptedException {
     int leader = cluster.leader();
@@ -283,7 +296,7 @@ final class Strangers implements Callable<Integer> {
     return Files.readAllLines(cluster.nodes.log(cluster.leader())).size();
   }
 
-  /** From its first connection to its first answer; NaN if it gets none. */
+  /** Returns a new client's time to its first reply, or NaN if the query fails. */
   private static double newClientMillis(BenchCluster cluster) throws InterruptedException {
     long begin = System.nanoTime();
     try (GrpcClientTransport transport = cluster.transport();

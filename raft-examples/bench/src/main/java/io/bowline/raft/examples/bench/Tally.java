@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 
-/** A state machine that costs nothing: counts commands and looks into none. */
+/** A minimal state machine that counts commands and ignores their content. */
 final class Tally implements StateMachine<byte[], Long>, Snapshottable {
   private static final byte[] UNSEEN = new byte[0];
 
@@ -40,7 +40,7 @@ final class Tally implements StateMachine<byte[], Long>, Snapshottable {
     count = new DataInputStream(state).readLong();
   }
 
-  /** Payloads nobody changes and nobody reads: neither side copies them. */
+  /** A codec that avoids copies, because benchmark payloads are never modified or read. */
   static final Codec<byte[]> OPAQUE =
       new Codec<>() {
         @Override

@@ -15,7 +15,10 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Shows that load alone moves no leader: each change of term has a cause outside the library. */
+/**
+ * Checks that load alone causes no election: every term change must coincide with a JVM, disk or
+ * CPU stall.
+ */
 @Command(
     name = "terms",
     mixinStandardHelpOptions = true,
@@ -27,28 +30,41 @@ final class Terms implements Callable<Integer> {
   /** An election comes at most two election timeouts after its cause. */
   private static final long CAUSE_MILLIS = 2_000;
 
-  /** A stall is told when it has ended, which may be long after the election. */
+  /**
+   * Delay before explaining a term change. A stall is logged only when it ends, possibly long after
+   * the election.
+   */
   private static final long JUDGED_AFTER_MILLIS = 15_000;
 
   private static final long ROW_MILLIS = 60_000;
   private static final double DRAIN_SECONDS = 30;
 
-  @Option(names = "--directory", defaultValue = "target/terms", description = "Data and logs.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/terms",
+      description = "Directory for data and logs.")
   Path directory = Path.of("target", "terms");
 
-  @Option(names = "--minutes", defaultValue = "30", description = "Of load.")
+  @Option(names = "--minutes", defaultValue = "30", description = "Duration of the load.")
   double minutes;
 
-  @Option(names = "--payload", defaultValue = "32", description = "Bytes of a command.")
+  @Option(names = "--payload", defaultValue = "32", description = "Command size in bytes.")
   int payloadBytes;
 
-  @Option(names = "--outstanding", defaultValue = "1024", description = "Commands at once.")
+  @Option(
+      names = "--outstanding",
+      defaultValue = "1024",
+      description = "Number of concurrent commands.")
   int outstanding;
 
-  @Option(names = "--jvm", split = " ", defaultValue = "-Xmx1g", description = "The servers'.")
+  @Option(
+      names = "--jvm",
+      split = " ",
+      defaultValue = "-Xmx1g",
+      description = "JVM flags for the servers.")
   List<String> jvm = List.of();
 
-  /** It happened between two instants, ms since 1970. */
+  /** A term change that occurred between two times, in epoch milliseconds. */
   private record Change(long oldTerm, long newTerm, long afterMillis, long beforeMillis) {}
 
   private final Deque<Change> unjudged = new ArrayDeque<>();
@@ -85,7 +101,7 @@ final class Terms implements Callable<Integer> {
           IntStream.range(0, 3).allMatch(node -> cluster.nodes.report(node).isPresent()),
           "all servers still answer");
     }
-    bounds.atMost("changes of term that nothing explains", unexplained, 0);
+    bounds.atMost("unexplained term changes", unexplained, 0);
     return bounds.exitCode();
   }
 
@@ -126,7 +142,7 @@ final class Terms implements Callable<Integer> {
     }
   }
 
-  /** The changes that were seen before that instant. */
+  /** Looks for the cause of each pending term change seen before the given time. */
   private void judge(BenchCluster cluster, long beforeMillis) throws IOException {
     while (!unjudged.isEmpty() && unjudged.getFirst().beforeMillis() < beforeMillis) {
       Change change = unjudged.removeFirst();

@@ -10,14 +10,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A cluster with TLS and one without, measured in turn: what changes the machine's speed changes
- * both.
+ * Compares a TLS cluster with a plaintext one. Measurements alternate, so that drift in machine
+ * speed affects both equally.
  */
 @Command(
     name = "tls",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description = "Measures writes with TLS as a ratio of those in plaintext.")
+    description = "Compares write performance with and without TLS.")
 final class TlsSpeed implements Callable<Integer> {
   private static final double LEAST = 0.7;
   private static final List<Cell> CELLS =
@@ -26,19 +26,25 @@ final class TlsSpeed implements Callable<Integer> {
           new Cell(Cell.Op.WRITE, 32, 1024),
           new Cell(Cell.Op.WRITE, 1024, 1024));
 
-  /** Operations a second, and ms. */
+  /** Operations per second and p99 latency in milliseconds. */
   private record Window(double rate, double p99) {}
 
-  @Option(names = "--directory", defaultValue = "target/tls", description = "Data and logs.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/tls",
+      description = "Directory for data and logs.")
   Path directory = Path.of("target", "tls");
 
-  @Option(names = "--prewarm", defaultValue = "120", description = "Seconds, of both together.")
+  @Option(
+      names = "--prewarm",
+      defaultValue = "120",
+      description = "Total warm-up seconds for both clusters.")
   double prewarm;
 
   @Option(
       names = "--windows",
       defaultValue = "11",
-      description = "Of two seconds, for each cell and cluster.")
+      description = "Number of two-second windows per workload and cluster.")
   int windows;
 
   @Override
@@ -64,16 +70,15 @@ final class TlsSpeed implements Callable<Integer> {
     List<Window> without = new ArrayList<>();
     List<Window> with = new ArrayList<>();
     for (int turn = 0; turn < 2 * windows; turn++) {
-      boolean isPlain = (turn + 1) / 2 % 2 == 0; // there and back
+      boolean isPlain = (turn + 1) / 2 % 2 == 0; // Order: plain, TLS, TLS, plain, ...
       (isPlain ? without : with).add(measure(isPlain ? plain : tls, cell, 2));
     }
     Window before = median(without);
     Window now = median(with);
     String name = cell.name() + " x " + cell.outstanding();
     if (cell.payloadBytes() == 32) {
-      bounds.atLeast(
-          name + ", throughput with TLS by that without", now.rate() / before.rate(), LEAST);
-      bounds.atLeast(name + ", p99 without TLS by that with", before.p99() / now.p99(), LEAST);
+      bounds.atLeast(name + ", throughput, TLS / plaintext", now.rate() / before.rate(), LEAST);
+      bounds.atLeast(name + ", p99, plaintext / TLS", before.p99() / now.p99(), LEAST);
     }
     return String.format(
         Locale.ROOT,

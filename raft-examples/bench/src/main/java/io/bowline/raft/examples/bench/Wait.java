@@ -2,7 +2,7 @@ package io.bowline.raft.examples.bench;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** Lets time pass while others work. */
+/** Sleeps for the full duration, even after an early wake-up. */
 final class Wait {
   private Wait() {}
 

@@ -3,7 +3,7 @@ package io.bowline.raft.examples.bench;
 import io.bowline.raft.RaftMetrics;
 import io.bowline.raft.model.NodeId;
 
-/** Keeps the two gauges of what a node has taken on. */
+/** A metrics sink that keeps only the count and size of a node's pending proposals. */
 final class Waiting implements RaftMetrics.Sink {
   private volatile long bytes;
   private volatile long proposals;

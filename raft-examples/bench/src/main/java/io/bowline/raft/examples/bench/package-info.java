@@ -1,7 +1,6 @@
 /**
- * What Bowline does on this machine, beside what the machine could do at most: three processes on
- * loopback with real disks under a closed loop, the disk's own fdatasync, a gRPC echo. Uses the
- * public API only, as an embedder would. Begin with {@code BenchMain}.
+ * End-to-end benchmarks of server processes over loopback and real disks, compared with raw fsync
+ * and gRPC throughput. The servers use only the public API. Start with {@code BenchMain}.
  */
 @NullMarked
 package io.bowline.raft.examples.bench;

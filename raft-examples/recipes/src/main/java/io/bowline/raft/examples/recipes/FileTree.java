@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The names of a file system, whose contents lie elsewhere as blobs (docs/cookbook/README.md). */
+/** A file system namespace that maps paths to blobs stored elsewhere (docs/cookbook/README.md). */
 class FileTree extends TextMachine<FileTree.State> {
-  /** In the place of a blob's name, which is one word. */
+  /** Marks a directory. It cannot collide with a blob name, because those contain no spaces. */
   static final String DIRECTORY = "a directory";
 
   static final class State {
-    /** By whole paths; the root is the empty one, and is not kept. */
+    /** Blob names by absolute path. The root is the empty path and is not stored. */
     final TreeMap<String, String> blobs = new TreeMap<>();
   }
 
@@ -32,7 +32,7 @@ class FileTree extends TextMachine<FileTree.State> {
   private static String path(Words words, int at) throws Words.Unfit {
     String path = words.word(at);
     if (!path.startsWith("/") || path.endsWith("/") || path.contains("//")) {
-      throw new Words.Unfit("'" + path + "' is no path such as /a/b");
+      throw new Words.Unfit("'" + path + "' is not an absolute path such as /a/b");
     }
     return path;
   }
@@ -42,7 +42,7 @@ class FileTree extends TextMachine<FileTree.State> {
     return parent.isEmpty() || DIRECTORY.equals(state.blobs.get(parent));
   }
 
-  /** All that lies in that directory, however deep: '0' is the character behind '/'. */
+  /** Returns all descendants of a directory. The range ends at '0', the character after '/'. */
   SortedMap<String, String> below(String path) {
     return state.blobs.subMap(path + "/", path + "0");
   }
@@ -54,7 +54,10 @@ class FileTree extends TextMachine<FileTree.State> {
     return state.blobs.putIfAbsent(path, blob) == null ? "ok" : "exists";
   }
 
-  /** The reply names the blob that lost this name: its caller may delete it. */
+  /**
+   * Points a path at a blob. The reply names the replaced blob, if any, so that the caller can
+   * delete it.
+   */
   private String link(String path, String blob) {
     String before = state.blobs.get(path);
     if (before == null || before.equals(DIRECTORY)) {
@@ -64,7 +67,10 @@ class FileTree extends TextMachine<FileTree.State> {
     return "ok, was " + before;
   }
 
-  /** One command, so nobody sees half of it, and two moves cannot make a loop. */
+  /**
+   * Moves a subtree in one command, so readers never see a partial move and concurrent moves cannot
+   * form a cycle.
+   */
   private String move(String from, String to) {
     String blob = state.blobs.get(from);
     if (blob == null || to.startsWith(from + "/")) {
@@ -99,7 +105,7 @@ class FileTree extends TextMachine<FileTree.State> {
   public static void main(String[] args) throws Exception {
     try (LocalGroup files = new LocalGroup(FileTree::new)) {
       files.write("mkdir /draft");
-      files.write("link /draft/report blob-17"); // the blob is stored first, and named afterwards
+      files.write("link /draft/report blob-17"); // Store the blob before linking it.
       files.write("link /draft/report blob-18");
       files.write("remove /draft");
       files.write("move /draft /draft/old");

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 class KeyValueStore extends TextMachine<KeyValueStore.State> {
   static final int CHANGES_KEPT = 100;
 
-  /** {@code revision} is that of the change which has set it. */
+  /** A value and the revision at which it was written. */
   record Value(long revision, String text) {}
 
   static final class State {
@@ -39,7 +39,10 @@ class KeyValueStore extends TextMachine<KeyValueStore.State> {
     return "ok " + revision;
   }
 
-  /** By revision, not by value: a value may have changed and changed back. 0 stands for absent. */
+  /**
+   * Compares revisions, because a value may have changed and changed back. Revision 0 means that
+   * the key is absent.
+   */
   String compareAndSet(String key, long expected, String text) {
     Value value = state.values.get(key);
     long revision = value == null ? 0 : value.revision();
@@ -68,7 +71,10 @@ class KeyValueStore extends TextMachine<KeyValueStore.State> {
     };
   }
 
-  /** A watcher that is too late is told so: it reads anew, and never misses a change unknowing. */
+  /**
+   * Returns the changes after a revision. If some were discarded, the reply says so, and the
+   * watcher must reread the state.
+   */
   private String changesBehind(long revision) {
     return revision < state.revision - CHANGES_KEPT
         ? "forgotten " + state.revision
@@ -76,9 +82,9 @@ class KeyValueStore extends TextMachine<KeyValueStore.State> {
   }
 
   /**
-   * The changes behind that revision, as soon as there are any. A watch is a read that waits for
-   * the next index, so nobody is called from inside apply; not each entry is a change, so it asks
-   * again.
+   * Completes with the changes after a revision once there are any. A watch is a read that waits
+   * for the next log index, so apply needs no callbacks. The read repeats if that entry changed
+   * nothing.
    */
   static CompletableFuture<Outcome<String>> watch(
       RaftClient<String, String> client, long revision, Outcome.Committed<String> seen) {

@@ -2,12 +2,12 @@ package io.bowline.raft.examples.recipes;
 
 import java.util.TreeMap;
 
-/** Accounts whose sum never changes (docs/cookbook/README.md). */
+/** A double-entry ledger whose balances always sum to zero (docs/cookbook/README.md). */
 class Ledger extends TextMachine<Ledger.State> {
-  /** Money comes from here and goes back here: the one account below zero. All sum up to zero. */
+  /** The source of deposits and target of withdrawals. Only this account may be negative. */
   static final String WORLD = "world";
 
-  /** No more is ever out, so no balance overflows. */
+  /** Limits the money in circulation, so that no balance overflows. */
   private static final long MOST_CENTS = 1_000_000_000_000_000L;
 
   static final class State {
@@ -27,7 +27,7 @@ class Ledger extends TextMachine<Ledger.State> {
     String from = command.word(1);
     String to = command.word(2);
     long amount = command.number(3);
-    // Looked at here, in the order of the log: what a client has read before may be outdated.
+    // Check the balance during apply, because a balance that the client read earlier may be stale.
     long least = from.equals(WORLD) ? -MOST_CENTS : 0;
     if (balance(from) - amount < least) {
       return "uncovered: " + from + " has " + balance(from);
@@ -36,7 +36,7 @@ class Ledger extends TextMachine<Ledger.State> {
     return "booking " + ++state.lastBooking;
   }
 
-  /** Both sides in one command: no replica, snapshot or read ever has one without the other. */
+  /** Debits and credits in one command, so no replica, snapshot or read sees half a transfer. */
   void book(String from, String to, long amount) {
     state.cents.merge(from, -amount, Long::sum);
     state.cents.merge(to, amount, Long::sum);

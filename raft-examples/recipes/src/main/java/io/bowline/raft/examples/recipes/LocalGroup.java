@@ -57,7 +57,7 @@ final class LocalGroup implements AutoCloseable {
             .replies(Codec.utf8())
             .addresses(members.members().stream().map(Member::address).toList())
             .transport(transport)
-            .timeout(Duration.ofMinutes(1)) // the first call waits for the founding
+            .timeout(Duration.ofMinutes(1)) // The first call waits for bootstrap.
             .open();
   }
 

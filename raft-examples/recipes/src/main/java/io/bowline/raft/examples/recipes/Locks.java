@@ -2,20 +2,22 @@ package io.bowline.raft.examples.recipes;
 
 import java.util.TreeMap;
 
-/** Locks that expire, with fencing tokens; who holds one leads (docs/cookbook/README.md). */
+/**
+ * Expiring locks with fencing tokens, also usable for leader election (docs/cookbook/README.md).
+ */
 class Locks extends TextMachine<Locks.State> {
   record Hold(String owner, long token, long untilMillis) {}
 
   static final class State {
-    /** Over all locks, so that a released lock need not be remembered. */
+    /** One counter for all locks, so that released locks need no state. */
     long lastToken;
 
     final TreeMap<String, Hold> holds = new TreeMap<>();
   }
 
   /**
-   * A resource that a lock protects. It decides by itself, for a holder can stand still between any
-   * look at its lock and its write.
+   * A resource protected by a lock. It checks tokens itself, because a holder can pause between
+   * checking its lock and writing.
    */
   static final class Fenced {
     private long highest;
@@ -39,7 +41,10 @@ class Locks extends TextMachine<Locks.State> {
     };
   }
 
-  /** The owner renews by asking again, and keeps its token unless somebody had the lock between. */
+  /**
+   * Acquires or renews a lock. A renewal keeps its token unless another owner held the lock in
+   * between.
+   */
   private String acquire(String lock, String owner, long millis, long nowMillis) {
     Hold hold = state.holds.get(lock);
     boolean renews = hold != null && hold.owner().equals(owner);
@@ -55,7 +60,9 @@ class Locks extends TextMachine<Locks.State> {
     return ++state.lastToken;
   }
 
-  /** By token, not by owner: a release that comes late does not end a later hold. */
+  /**
+   * Releases by token, so that a delayed release cannot undo the same owner's later acquisition.
+   */
   private String release(String lock, long token) {
     Hold hold = state.holds.get(lock);
     if (hold == null || hold.token() != token) {
@@ -65,7 +72,10 @@ class Locks extends TextMachine<Locks.State> {
     return "released";
   }
 
-  /** Who has had it last; a query knows no time, so whether that has expired shows by acquiring. */
+  /**
+   * Returns the latest holder, whose lock may have expired: queries have no access to replicated
+   * time.
+   */
   @Override
   String answer(Words query) throws Words.Unfit {
     if (!query.verb().equals("holder")) {
@@ -81,7 +91,7 @@ class Locks extends TextMachine<Locks.State> {
 
   public static void main(String[] args) throws Exception {
     try (LocalGroup locks = new LocalGroup(Locks::new)) {
-      long ann = token(locks.write("acquire leader ann 0").reply()); // and stands still too long
+      long ann = token(locks.write("acquire leader ann 0").reply()); // Expires at once.
       long bob = token(locks.write("acquire leader bob 60000").reply());
       locks.write("acquire leader ann 60000");
       locks.read("holder leader");

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** A queue in partitions, which the consumers of each group share (docs/cookbook/README.md). */
+/** A partitioned message queue with consumer groups (docs/cookbook/README.md). */
 class MessageQueue extends TextMachine<MessageQueue.State> {
   static final int PARTITIONS = 4;
   static final int MOST_MESSAGES = 10_000;
@@ -18,7 +18,7 @@ class MessageQueue extends TextMachine<MessageQueue.State> {
   static final class Group {
     final TreeSet<String> consumers = new TreeSet<>();
 
-    /** Of each partition, the offset of the first message that is not done. */
+    /** The offset of the first uncommitted message in each partition. */
     final long[] offsets = new long[PARTITIONS];
 
     boolean owns(String consumer, long partition) {
@@ -57,7 +57,10 @@ class MessageQueue extends TextMachine<MessageQueue.State> {
     return group;
   }
 
-  /** The hash of a String is the same in every JVM; that of an enum or an array is not. */
+  /**
+   * Appends to the key's partition. String hash codes are the same in every JVM; enum and array
+   * hash codes would make replicas diverge.
+   */
   private String send(String key, String text) {
     int number = Math.floorMod(key.hashCode(), PARTITIONS);
     Partition partition = state.partitions.get(number);
@@ -97,7 +100,7 @@ class MessageQueue extends TextMachine<MessageQueue.State> {
     return state.groups.values().stream().allMatch(group -> group.offsets[partition] > offset);
   }
 
-  /** The next message of each partition that this consumer owns; asking changes nothing. */
+  /** Returns the next message of each partition that the consumer owns, without consuming it. */
   @Override
   String answer(Words query) throws Words.Unfit {
     if (!query.verb().equals("poll")) {

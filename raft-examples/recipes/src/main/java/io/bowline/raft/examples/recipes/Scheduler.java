@@ -3,11 +3,14 @@ package io.bowline.raft.examples.recipes;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A job scheduler that hands each attempt of a job out once (docs/cookbook/README.md). */
+/** A job scheduler that assigns each attempt at a job to one worker (docs/cookbook/README.md). */
 class Scheduler extends TextMachine<Scheduler.State> {
   static final int MOST_JOBS = 10_000;
 
-  /** {@code attempt} counts the hand-outs; until {@code takenUntil} the last one has it. */
+  /**
+   * A job that has been assigned {@code attempt} times. The latest assignment expires at {@code
+   * takenUntil}.
+   */
   record Job(String task, long attempt, long takenUntil) {}
 
   static final class State {
@@ -38,8 +41,8 @@ class Scheduler extends TextMachine<Scheduler.State> {
   }
 
   /**
-   * The oldest job that nobody has. This is a command, not a query: if its reply is lost the client
-   * asks again in its session, and is told the same job.
+   * Assigns the oldest available job. If the reply is lost, the client's session deduplicates the
+   * retry and returns the same job.
    */
   String take(long millis, long nowMillis) {
     for (Map.Entry<Long, Job> entry : state.open.entrySet()) {
@@ -53,7 +56,9 @@ class Scheduler extends TextMachine<Scheduler.State> {
     return "none";
   }
 
-  /** Only the newest attempt ends a job: a worker that was too slow has been replaced. */
+  /**
+   * Completes a job. Only the latest attempt may do so, because earlier workers have been replaced.
+   */
   private String done(long id, long attempt) {
     Job job = state.open.get(id);
     if (job == null || attempt == 0 || job.attempt() != attempt) {
@@ -74,7 +79,7 @@ class Scheduler extends TextMachine<Scheduler.State> {
   public static void main(String[] args) throws Exception {
     try (LocalGroup jobs = new LocalGroup(Scheduler::new)) {
       jobs.write("submit resize-photos");
-      jobs.write("take 0"); // by a worker whose time is over at once
+      jobs.write("take 0"); // This assignment expires at once.
       jobs.write("take 60000");
       jobs.write("take 60000");
       jobs.write("done 1 1");

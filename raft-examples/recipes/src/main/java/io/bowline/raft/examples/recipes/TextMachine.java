@@ -11,10 +11,11 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 
 /**
- * The part that all recipes share: commands and replies are lines of text, and the whole state is
- * one object, which a snapshot holds as JSON.
+ * Base class of the recipes. Commands and replies are lines of text, and snapshots store the state
+ * object as JSON.
  *
- * @param <S> the state; its collections are sorted, so that all replicas walk them in one order
+ * @param <S> the state; its collections must be sorted so that all replicas iterate in the same
+ *     order
  */
 abstract class TextMachine<S> implements StateMachine<String, String>, Snapshottable {
   private static final Gson JSON = new Gson();
@@ -30,10 +31,10 @@ abstract class TextMachine<S> implements StateMachine<String, String>, Snapshott
   /** Changes the state; {@code nowMillis} is the replicated time, the same on all replicas. */
   abstract String execute(Words command, long nowMillis) throws Words.Unfit;
 
-  /** Changes nothing. */
+  /** Answers a query. Must not modify the state. */
   abstract String answer(Words query) throws Words.Unfit;
 
-  /** A bad command gets a reply: an exception would halt every replica at its index. */
+  /** Replies to an invalid command with an error, because an exception would halt every replica. */
   @Override
   public final void apply(CommittedBatch<String, String> batch) {
     while (batch.next()) {
@@ -58,7 +59,7 @@ abstract class TextMachine<S> implements StateMachine<String, String>, Snapshott
     }
   }
 
-  /** Nothing is applied while this copies: a state of many megabytes needs a persistent map. */
+  /** Copies the state, which blocks apply. For a large state, use a persistent map instead. */
   @Override
   public StateSnapshot snapshot() {
     byte[] copy = json().getBytes(UTF_8);

@@ -6,7 +6,7 @@ import java.util.List;
 record Words(List<String> all) {
   private static final int LONGEST_LINE = 1_024;
 
-  /** The line is not what its verb takes; thrown before anything is changed. */
+  /** Signals a malformed request. Must be thrown before the state is modified. */
   static final class Unfit extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -17,7 +17,8 @@ record Words(List<String> all) {
 
   static Words of(String line) throws Unfit {
     if (line.length() > LONGEST_LINE) {
-      throw new Unfit("the line has " + line.length() + " characters, over " + LONGEST_LINE);
+      throw new Unfit(
+          "the line has " + line.length() + " characters; the limit is " + LONGEST_LINE);
     }
     return new Words(List.of(line.split(" ", -1)));
   }
@@ -26,24 +27,27 @@ record Words(List<String> all) {
     return all.get(0);
   }
 
-  /** The first argument is at 1. */
+  /** Returns the argument at a position, counting from 1. */
   String word(int at) throws Unfit {
     if (at >= all.size() || all.get(at).isEmpty()) {
-      throw new Unfit("'" + verb() + "' lacks its argument " + at);
+      throw new Unfit("'" + verb() + "' is missing argument " + at);
     }
     return all.get(at);
   }
 
-  /** Of twelve digits at most, so that a time or a balance does not overflow by it. */
+  /**
+   * Parses a numeric argument. The limit of twelve digits keeps times and balances from
+   * overflowing.
+   */
   long number(int at) throws Unfit {
     String word = word(at);
     if (!word.matches("[0-9]{1,12}")) {
-      throw new Unfit("'" + word + "' is no number of up to twelve digits");
+      throw new Unfit("'" + word + "' is not a number of up to twelve digits");
     }
     return Long.parseLong(word);
   }
 
   Unfit unknown(String verbs) {
-    return new Unfit("'" + verb() + "' is none of " + verbs);
+    return new Unfit("'" + verb() + "' is not one of: " + verbs);
   }
 }

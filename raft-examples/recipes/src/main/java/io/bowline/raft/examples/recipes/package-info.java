@@ -1,8 +1,7 @@
 /**
- * Six small services, one for each kind of distributed system: a store, a scheduler, a file
- * system's metadata, a queue, locks, a ledger. Each is one file with its state, its rules and a
- * story that runs; docs/cookbook has a page for each. Begin with {@code TextMachine}, which they
- * share.
+ * Six example services: a key-value store, a scheduler, file system metadata, a queue, locks and a
+ * ledger. Each is one file with a state machine and a runnable demo, described in docs/cookbook.
+ * Start with their base class, {@code TextMachine}.
  */
 @NullMarked
 package io.bowline.raft.examples.recipes;

@@ -37,7 +37,11 @@ class CookbookTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"'', is none of", "transfer, lacks its argument 1", "transfer a b 1e3, is no number"})
+  @CsvSource({
+    "'', is not one of",
+    "transfer, is missing argument 1",
+    "transfer a b 1e3, is not a number"
+  })
   void aBadCommandGetsAReplyAndChangesNothing(String command, String why) {
     Ledger ledger = new Ledger();
 

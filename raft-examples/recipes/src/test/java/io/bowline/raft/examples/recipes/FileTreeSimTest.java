@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** Clients make, move and remove a few names that lie in each other. */
+/** Simulates clients that create, move and remove a few nested paths. */
 class FileTreeSimTest {
   private static String path(RandomGenerator random) {
     return Recipes.any(random, "/a", "/a", "/b", "/a/a", "/a/b", "/b/a", "/a/a/b");

@@ -8,7 +8,7 @@ import io.bowline.raft.testkit.junit.SimTest;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Clients race for one key; a model of its value says what each of them must be told. */
+/** Simulates clients that race for one key, and checks their replies against a sequential model. */
 class KeyValueStoreSimTest {
   /** {@code set} is the revision of the value, 0 if there is none. */
   private record Key(long revision, long set, String text, String told) {

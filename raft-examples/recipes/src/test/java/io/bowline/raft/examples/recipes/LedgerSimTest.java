@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** Transfers between few accounts, from one to itself, too, and more than it has. */
+/** Simulates transfers among a few accounts, including self-transfers and attempted overdrafts. */
 class LedgerSimTest {
   private static String account(RandomGenerator random) {
     return Recipes.any(random, Ledger.WORLD, "ann", "bob");

@@ -14,7 +14,10 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Three owners want one lock, for times that run out, and release it by tokens old and new. */
+/**
+ * Simulates three owners that compete for an expiring lock and release it with current and stale
+ * tokens.
+ */
 class LocksSimTest {
   private static ServiceUnderTest<String, String, Locks> service(Supplier<Locks> locks) {
     return Recipes.service(locks)

@@ -9,7 +9,10 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** Two groups whose consumers come and go, and commit what is theirs and what is not. */
+/**
+ * Simulates two consumer groups whose members join, leave and commit offsets, even for partitions
+ * they do not own.
+ */
 class MessageQueueSimTest {
   private static String who(RandomGenerator random) {
     return Recipes.any(random, "billing ann", "billing ann", "billing bob", "audit eve");
@@ -30,7 +33,6 @@ class MessageQueueSimTest {
     };
   }
 
-  /** All from the lowest offset of any group on is there. */
   private static void keepsWhatIsOwed(MessageQueue queue) {
     for (MessageQueue.Group group : queue.state.groups.values()) {
       for (int i = 0; i < MessageQueue.PARTITIONS; i++) {

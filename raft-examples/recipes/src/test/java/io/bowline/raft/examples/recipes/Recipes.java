@@ -15,16 +15,16 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
 
-/** Words that the tests of all recipes use. */
+/** Helpers shared by the recipes' simulation tests. */
 final class Recipes {
-  /** Each recipe is run with so many seeds, and the bug that its test plants is found by them. */
+  /** Seeds per recipe; enough to detect each test's deliberate bug. */
   static final int SEEDS = 4;
 
   static final int SECONDS = 6;
 
   private Recipes() {}
 
-  /** Its replicas are compared behind each command. */
+  /** Describes a service whose replicas are compared after each command. */
   static <M extends TextMachine<?>> ServiceUnderTest<String, String, M> service(
       Supplier<M> machine) {
     return ServiceUnderTest.<String, String, M>of(machine, Codec.utf8(), Codec.utf8())
@@ -35,7 +35,7 @@ final class Recipes {
     return of[random.nextInt(of.length)];
   }
 
-  /** The replies to commands that begin so, in the order of the log. */
+  /** Returns the command replies with the given prefix, in log order. */
   static List<String> replies(RunEnd<String, String> end, String beginning) {
     return end.calls().stream()
         .filter(call -> call.ending() == ClientCall.Ending.ACKNOWLEDGED && !call.request().query())
@@ -45,7 +45,7 @@ final class Recipes {
         .toList();
   }
 
-  /** What the first of those seeds says that fails. */
+  /** Returns the failure message of the first seed that fails. */
   static String finding(ServiceUnderTest<String, String, ?> broken) {
     return LongStream.rangeClosed(1, SEEDS)
         .mapToObj(seed -> RunPlan.of(seed).withLength(Duration.ofSeconds(SECONDS)))

@@ -8,7 +8,7 @@ import io.bowline.raft.testkit.junit.SimTest;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Workers take jobs, are too slow for them, and report attempts that may be outdated. */
+/** Simulates workers that take jobs, miss deadlines and report stale attempts. */
 class SchedulerSimTest {
   private static ServiceUnderTest<String, String, Scheduler> service(Supplier<Scheduler> jobs) {
     return Recipes.service(jobs)

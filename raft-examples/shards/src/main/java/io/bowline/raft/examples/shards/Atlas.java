@@ -13,7 +13,8 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * The state machine of the group {@code map}, which is on all hosts. Each reply is the whole map.
+ * Replicates the {@link ShardMap} in the group {@code map}, which runs on every host. Each reply is
+ * the whole map.
  */
 final class Atlas implements StateMachine<Atlas.Change, ShardMap>, Snapshottable {
   static final GroupId GROUP = GroupId.of("map");
@@ -26,7 +27,10 @@ final class Atlas implements StateMachine<Atlas.Change, ShardMap>, Snapshottable
     END
   }
 
-  /** {@code values} are a host's address, or a shard's hosts. */
+  /**
+   * A request to read the map, register a host or shard, or begin or end a slot move. {@code
+   * values} holds a host's address or a shard's hosts.
+   */
   record Change(Kind kind, String name, List<String> values, int slot, long epoch) {
     static final Codec<Change> CODEC = Json.codec(Change.class);
     static final Change LOOK = new Change(Kind.LOOK, "", List.of(), 0, 0);
@@ -48,7 +52,10 @@ final class Atlas implements StateMachine<Atlas.Change, ShardMap>, Snapshottable
     }
   }
 
-  /** One move of a slot at a time, each with an epoch of its own; a shard that has slots stays. */
+  /**
+   * Returns the map after a change. A slot has at most one move in progress, each with a new epoch.
+   * A shard that has slots cannot be removed.
+   */
   private ShardMap next(Change change) {
     ShardMap.Place place = map.slots().get(change.slot());
     String name = change.name();

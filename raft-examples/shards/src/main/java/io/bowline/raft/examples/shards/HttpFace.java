@@ -12,8 +12,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * The service over HTTP, on loopback and for anybody there; docs/cookbook/sharding.md lists the
- * paths.
+ * The service's HTTP API, on loopback and without authentication. docs/cookbook/sharding.md lists
+ * the paths.
  */
 final class HttpFace implements AutoCloseable {
   private static final int THREADS = 8;
@@ -26,7 +26,7 @@ final class HttpFace implements AutoCloseable {
   private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
   private final HttpServer http;
 
-  /** Port 0 is any free one. */
+  /** Starts the server. Port 0 selects a free port. */
   HttpFace(ShardServer server, Shards shards, Operator operator, int port) throws IOException {
     this.server = server;
     this.shards = shards;
@@ -57,7 +57,7 @@ final class HttpFace implements AutoCloseable {
         answer = String.valueOf(e.getMessage());
       } catch (IOException | InterruptedException e) {
         status = 503;
-        answer = e.getMessage() + "; it may have been done";
+        answer = e.getMessage() + "; the request may have taken effect";
       }
       byte[] bytes = (answer + "\n").getBytes(UTF_8);
       exchange.getResponseHeaders().set("Content-Type", "text/plain; charset=utf-8");
@@ -69,7 +69,7 @@ final class HttpFace implements AutoCloseable {
   private static String body(HttpExchange exchange) throws IOException {
     byte[] body = exchange.getRequestBody().readNBytes(MOST_BODY_BYTES + 1);
     if (body.length > MOST_BODY_BYTES) {
-      throw new IllegalArgumentException("the body has over " + MOST_BODY_BYTES + " bytes");
+      throw new IllegalArgumentException("the request body exceeds " + MOST_BODY_BYTES + " bytes");
     }
     return new String(body, UTF_8);
   }
@@ -103,7 +103,7 @@ final class HttpFace implements AutoCloseable {
       case "PUT slots" -> new SlotMover(shards).move(Integer.parseInt(name), words.get(0));
       default ->
           throw new IllegalArgumentException(
-              "there is no " + what + ": see docs/cookbook/sharding.md");
+              "unknown endpoint " + what + ": see docs/cookbook/sharding.md");
     }
   }
 

@@ -8,13 +8,16 @@ import io.bowline.raft.model.Codec;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Commands, replies and snapshots as JSON: easy to read, and not the fastest. */
+/** Encodes commands, replies and snapshots as JSON, favoring readability over speed. */
 final class Json {
   static final Gson GSON = new Gson();
 
   private Json() {}
 
-  /** The constructors of the records throw for what no replica could apply: it is not proposed. */
+  /**
+   * Returns a codec for a record. The record's constructor rejects invalid values, so they are
+   * never proposed.
+   */
   static <T> Codec<T> codec(Class<T> type) {
     return Codec.of(
         value -> GSON.toJson(value).getBytes(UTF_8),

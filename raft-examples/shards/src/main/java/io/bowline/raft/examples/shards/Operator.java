@@ -17,7 +17,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Adds hosts, and makes, moves and destroys shards; from any host. Each call may be made again. */
+/**
+ * Adds hosts, and creates, moves and destroys shards. It works from any host, and every call is
+ * safe to retry.
+ */
 final class Operator implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final long PAUSE_MILLIS = 50;
@@ -31,12 +34,15 @@ final class Operator implements AutoCloseable {
     this.groups = groups;
   }
 
-  /** By each founder, at each start. */
+  /** Records a host's address in the map. Each initial host calls this at every start. */
   void announce(String id, String address) throws IOException, InterruptedException {
     shards.change(Atlas.Kind.HOST, id, List.of(address), 0, 0);
   }
 
-  /** It runs, and joins the map: as a learner of that it shares a group with every host. */
+  /**
+   * Adds a running host as a learner of the map group, so that it shares a group with every other
+   * host.
+   */
   void addHost(String id, String address) throws IOException, InterruptedException {
     change(
         Atlas.GROUP.value(),
@@ -45,7 +51,7 @@ final class Operator implements AutoCloseable {
     announce(id, address);
   }
 
-  /** It has no slot yet. */
+  /** Creates a shard without slots on the given hosts. */
   void makeShard(String id, List<String> on) throws IOException, InterruptedException {
     ShardMap map = shards.look();
     Member[] members =
@@ -56,7 +62,10 @@ final class Operator implements AutoCloseable {
     shards.change(Atlas.Kind.SHARD, id, on, 0, 0);
   }
 
-  /** The new replica has all before it counts, and the old one goes when it counts no more. */
+  /**
+   * Moves a replica. The new one catches up before it votes, and the old one is destroyed after it
+   * leaves the membership.
+   */
   void moveReplica(String shard, String from, String to) throws IOException, InterruptedException {
     ShardMap map = shards.look();
     FoundingId founding = founding(map, shard);
@@ -77,7 +86,7 @@ final class Operator implements AutoCloseable {
     require(groups.destroy(GroupId.of(shard), founding, List.of(NodeId.of(from))).join());
   }
 
-  /** It leaves the map first, so that no slot can move there. */
+  /** Destroys an empty shard. Removes it from the map first, so that no slot can move to it. */
   void destroyShard(String id) throws IOException, InterruptedException {
     ShardMap map = shards.look();
     FoundingId founding = founding(map, id);
@@ -111,13 +120,14 @@ final class Operator implements AutoCloseable {
 
   private static void require(GroupsOutcome<NodeId> outcome) throws IOException {
     if (!outcome.isDone()) {
-      throw new IOException("not done on " + outcome.problems());
+      throw new IOException("the operation failed on these hosts: " + outcome.problems());
     }
   }
 
   /**
-   * Of one host after the other, until the one that leads has done it. At an index, which a
-   * conflict tells: only so is a wish done that an earlier call has made true.
+   * Sends a membership change to each host until the leader completes it. The request names a
+   * membership index, learned from a conflict reply, because only then does a change that an
+   * earlier call already made count as success.
    */
   private void change(String group, List<String> addresses, WishStep.Builder step)
       throws IOException, InterruptedException {

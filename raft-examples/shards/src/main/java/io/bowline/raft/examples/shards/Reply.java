@@ -3,8 +3,8 @@ package io.bowline.raft.examples.shards;
 import io.bowline.raft.model.Codec;
 
 /**
- * The answer of a shard. {@code isHere} is false if the slot is not served here, or not at that
- * epoch.
+ * A shard's reply. {@code isHere} is false if the shard does not hold the slot, or holds it at
+ * another epoch.
  */
 record Reply(boolean isHere, String value, Request.Page page) {
   static final Codec<Reply> CODEC = Json.codec(Reply.class);

@@ -11,12 +11,12 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * A command or query of a shard.
+ * A command or query for a shard.
  *
- * @param caller draws its name once, and has one write under way at a time
- * @param number of a write, the caller's count of its writes; of a step of a move, the slot's epoch
- * @param key of an export, the last one of the page before
- * @param page of an import
+ * @param caller unique ID of the writer, which has at most one write in flight
+ * @param number the writer's sequence number, or the slot's epoch for a step of a move
+ * @param key the key; for an export, the last key of the previous page
+ * @param page the data to import
  */
 record Request(Op op, int slot, String caller, long number, String key, String value, Page page) {
   static final int SLOTS = 256;
@@ -34,7 +34,7 @@ record Request(Op op, int slot, String caller, long number, String key, String v
     DROP
   }
 
-  /** A write that was done, and its reply. */
+  /** An applied write and its reply, kept to deduplicate retries. */
   record Done(String caller, long number, String reply) {
     Done {
       Objects.requireNonNull(caller);
@@ -43,7 +43,8 @@ record Request(Op op, int slot, String caller, long number, String key, String v
   }
 
   /**
-   * A part of a slot on its way. The last one has no entries, and the newest write of each caller.
+   * A chunk of a slot being moved. The final page has no entries and carries each caller's latest
+   * write.
    */
   record Page(Map<String, String> entries, List<Done> done) {
     static final Page NONE = new Page(Map.of(), List.of());

@@ -10,9 +10,9 @@ import java.util.Arrays;
 import java.util.stream.Stream;
 
 /**
- * The slots of one group. A slot is served by at most one group at any time: an entry in the old
- * one's log ends that, and only behind it an entry in the new one's begins it. Each step of a move
- * names its epoch, so it may come twice or late.
+ * The state machine of one shard, which holds a set of hash slots. At most one shard serves a slot
+ * at a time: the source commits a freeze before the target commits ownership. Every step of a move
+ * carries an epoch, so duplicate and late steps are harmless.
  */
 final class Shard implements StateMachine<Request, Reply>, Snapshottable {
   private final Slot[] slots = new Slot[Request.SLOTS];
@@ -72,7 +72,9 @@ final class Shard implements StateMachine<Request, Reply>, Snapshottable {
     return slot.state == Slot.State.SERVED ? Reply.of(slot.get(request.key())) : Reply.ELSEWHERE;
   }
 
-  /** A copy: a shard is small, for there are many. A large one wants a persistent map. */
+  /**
+   * Copies the state, which is cheap for small shards. A large shard should use a persistent map.
+   */
   @Override
   public StateSnapshot snapshot() {
     return Json.snapshot(Stream.of(slots).map(Slot::image).toList());

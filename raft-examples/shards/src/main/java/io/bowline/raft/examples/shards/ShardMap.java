@@ -9,19 +9,22 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Where everything is; a value. It is a hint for callers: the shards themselves know what they
- * serve.
+ * An immutable routing table. It is only a hint for clients, because each shard decides which slots
+ * it serves.
  *
- * @param hosts the address of each
- * @param shards the hosts of each
- * @param slots the place of each
+ * @param hosts addresses by host ID
+ * @param shards host IDs by shard ID
+ * @param slots assignments by slot number
  */
 record ShardMap(Map<String, String> hosts, Map<String, List<String>> shards, List<Place> slots) {
   static final Codec<ShardMap> CODEC = Json.codec(ShardMap.class);
   static final ShardMap EMPTY =
       new ShardMap(Map.of(), Map.of(), Collections.nCopies(Request.SLOTS, new Place("", 0, "")));
 
-  /** {@code shard} is empty until it has one, and {@code next} unless it moves. */
+  /**
+   * A slot's owner ({@code shard}, empty if unassigned) and move target ({@code next}, empty unless
+   * moving).
+   */
   record Place(String shard, long epoch, String next) {}
 
   List<String> addressesOf(String shard) {
@@ -48,7 +51,7 @@ record ShardMap(Map<String, String> hosts, Map<String, List<String>> shards, Lis
     return new ShardMap(next, shards, slots);
   }
 
-  /** Without hosts it goes. */
+  /** Returns a copy with the shard on the given hosts. An empty list removes the shard. */
   ShardMap withShard(String id, List<String> on) {
     Map<String, List<String>> next = new TreeMap<>(shards);
     next.put(id, on);

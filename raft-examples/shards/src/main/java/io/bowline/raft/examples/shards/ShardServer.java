@@ -24,11 +24,11 @@ import java.util.Objects;
 import java.util.function.IntConsumer;
 
 /**
- * One host of the service: a directory for all of its groups, leaders that spread, and the two
- * faces.
+ * One host of the sharded service. Its groups share a host directory, and leader balancing is
+ * enabled.
  */
 final class ShardServer implements AutoCloseable {
-  /** Each shard keeps up to twice that in the log. */
+  /** Each shard retains up to twice this many bytes of log. */
   private static final long SNAPSHOT_EVERY_BYTES = 8 << 20;
 
   final PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -72,11 +72,11 @@ final class ShardServer implements AutoCloseable {
   }
 
   /**
-   * Opens what it has; at its first start it founds the map with the founders, or joins it if it is
-   * none of them.
+   * Resumes the stored groups. On the first start, an initial host bootstraps the map group and any
+   * other host joins it.
    *
-   * @param founders the address of each
-   * @return for the operator's work
+   * @param founders addresses of the initial hosts, by ID
+   * @return the API for creating and destroying groups
    */
   GroupAdmin open(Map<String, String> founders, IntConsumer progress)
       throws RaftException, IOException {

@@ -14,7 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gRPC face: a client that knows the map and follows it. Safe from any thread; its calls block.
+ * A gRPC client that routes each key to its shard using a cached shard map. Thread-safe; all calls
+ * block.
  */
 public final class Shards implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -25,7 +26,7 @@ public final class Shards implements AutoCloseable {
   private final Map<String, RaftClient<Request, Reply>> clients = new ConcurrentHashMap<>();
   private volatile ShardMap map = ShardMap.EMPTY;
 
-  /** {@code addresses} are those of any hosts. */
+  /** Creates a client from the addresses of one or more hosts. */
   public Shards(List<String> addresses) {
     atlas =
         RaftClient.builder()
@@ -38,24 +39,29 @@ public final class Shards implements AutoCloseable {
             .open();
   }
 
-  /** One writer, for one thread; keep it, for each slot remembers only its last 1,024. */
+  /**
+   * Writes keys with deduplicated retries. Not thread-safe. Reuse writers, because each slot
+   * remembers only the latest 1,024.
+   */
   public final class Writer {
     private final String name = UUID.randomUUID().toString();
     private long writes;
 
     private Writer() {}
 
-    /** An IOException of any write says that it may have been done. */
+    /**
+     * Sets a key's value. As with every write, the outcome is unknown after an {@link IOException}.
+     */
     public void put(String key, String value) throws IOException, InterruptedException {
       call(next(key, Request.Op.PUT, value));
     }
 
-    /** The new number; what is none counts as 0. */
+    /** Adds to a key's value and returns the sum. A missing or non-numeric value counts as 0. */
     public long add(String key, long more) throws IOException, InterruptedException {
       return Long.parseLong(call(next(key, Request.Op.ADD, String.valueOf(more))));
     }
 
-    /** From now on its value is empty. */
+    /** Removes a key, which then reads as the empty string. */
     public void remove(String key) throws IOException, InterruptedException {
       call(next(key, Request.Op.REMOVE, ""));
     }
@@ -65,22 +71,23 @@ public final class Shards implements AutoCloseable {
     }
   }
 
-  /** A new one. */
+  /** Creates a writer with a new ID. */
   public Writer writer() {
     return new Writer();
   }
 
-  /** Linearizable; empty if it has none. */
+  /** Returns a key's value by a linearizable read, or the empty string if it is absent. */
   public String get(String key) throws IOException, InterruptedException {
     return call(Request.on(key, Request.Op.GET, "", "", 0));
   }
 
   /**
-   * Asks again whatever has become of an attempt: the slot knows a write by its caller and number.
+   * Retries until the slot's owner replies. Retries are safe because the slot deduplicates writes
+   * by caller and sequence number.
    */
   String call(Request request) throws IOException, InterruptedException {
     if (request.key().isEmpty()) {
-      throw new IllegalArgumentException("key='' is none: give at least one character");
+      throw new IllegalArgumentException("the key must not be empty");
     }
     for (long end = System.nanoTime() + PATIENCE.toNanos(); System.nanoTime() - end < 0; ) {
       String shard = shardOf(request.key());
@@ -88,7 +95,7 @@ public final class Shards implements AutoCloseable {
       if (done != null && done.reply().isHere()) {
         return done.reply().value();
       } else if (look().slots().get(request.slot()).shard().equals(shard)) {
-        Thread.sleep(PAUSE_MILLIS); // it is on its way
+        Thread.sleep(PAUSE_MILLIS); // The slot may be moving.
       }
     }
     throw new IOException(
@@ -100,7 +107,7 @@ public final class Shards implements AutoCloseable {
             + map.slots().get(request.slot()));
   }
 
-  /** A step of a move, at that very shard. */
+  /** Sends a step of a slot move directly to the given shard. */
   Reply step(String shard, Request request) throws IOException, InterruptedException {
     return insist(shard, request).reply();
   }
@@ -117,10 +124,13 @@ public final class Shards implements AutoCloseable {
         return done;
       }
     }
-    throw new IOException("shard '" + shard + "' does not answer: ask again");
+    throw new IOException("shard '" + shard + "' did not respond: retry the request");
   }
 
-  /** Null without an answer; the next attempt then goes where the map says by then. */
+  /**
+   * Sends a request once. On failure, returns null and discards the client, so that the next
+   * attempt uses current addresses.
+   */
   private Outcome.@Nullable Committed<Reply> attempt(String shard, Request request)
       throws InterruptedException {
     List<String> addresses = map.addressesOf(shard);
@@ -150,7 +160,7 @@ public final class Shards implements AutoCloseable {
     return null;
   }
 
-  /** As far as it knows. */
+  /** Returns the key's shard according to the cached map. */
   String shardOf(String key) {
     return map.slots().get(Request.slotOf(key)).shard();
   }
@@ -169,7 +179,7 @@ public final class Shards implements AutoCloseable {
       map = done.reply();
       return done.reply();
     }
-    throw new IOException("the group of the map does not answer: " + outcome);
+    throw new IOException("the request to the shard map group failed: " + outcome);
   }
 
   @Override

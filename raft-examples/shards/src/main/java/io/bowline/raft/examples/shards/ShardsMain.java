@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     description = "One host of a sharded key-value service, without TLS.")
 public final class ShardsMain implements Callable<Integer> {
-  @Option(names = "--id", required = true, description = "Of this host.")
+  @Option(names = "--id", required = true, description = "ID of this host.")
   String id = "";
 
   @Option(
@@ -27,17 +27,17 @@ public final class ShardsMain implements Callable<Integer> {
       description = "HOST:PORT for peers and gRPC clients.")
   String address = "";
 
-  @Option(names = "--http", required = true, description = "Port on loopback.")
+  @Option(names = "--http", required = true, description = "HTTP port, bound to loopback.")
   int port;
 
-  @Option(names = "--data", required = true, description = "Its host directory.")
+  @Option(names = "--data", required = true, description = "Data directory of this host.")
   Path data = Path.of("");
 
   @Option(
       names = "--founders",
       required = true,
       split = ",",
-      description = "ID=HOST:PORT of the first hosts; the same on all.")
+      description = "ID=HOST:PORT of each initial host. Use the same list on every host.")
   Map<String, String> founders = new TreeMap<>();
 
   @Option(

@@ -6,13 +6,9 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/**
- * The keys of one hash slot in one shard, and with them the newest write of each of its callers.
- */
+/** The keys of one hash slot, and each caller's latest write for deduplication. */
 final class Slot {
-  /**
-   * A caller whose write is older than those of so many others is forgotten: it must not ask again.
-   */
+  /** Number of recent callers remembered. A retry from an evicted caller would be applied twice. */
   static final int MOST_CALLERS = 1_024;
 
   private static final int PAGE_CHARS = 64 << 10;
@@ -24,10 +20,10 @@ final class Slot {
     GONE
   }
 
-  /** In a snapshot. */
+  /** The form of a slot stored in snapshots. */
   record Image(long epoch, State state, Request.Page content) {}
 
-  /** Of the newest move that has touched it here: the steps of earlier ones are void. */
+  /** Epoch of the latest move seen by this shard. Steps with an older epoch are ignored. */
   final long epoch;
 
   final State state;
@@ -68,8 +64,8 @@ final class Slot {
   }
 
   /**
-   * Once: a write that comes again, to this group or to the slot's next one, gets the reply that
-   * was kept.
+   * Applies a write once. A retry gets the cached reply, even after the slot has moved to another
+   * shard.
    */
   String write(Request request) {
     Request.Done before = done.get(request.caller());
@@ -102,7 +98,9 @@ final class Slot {
     }
   }
 
-  /** The entries behind that key; the first page is behind the empty one, which is no key. */
+  /**
+   * Returns a page of the entries after the given key. Pass the empty string for the first page.
+   */
   Request.Page page(String after) {
     Map<String, String> page = new TreeMap<>();
     int chars = 0;

@@ -6,10 +6,14 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Moves slots between shards. It keeps nothing: whoever asks next ends a move that was broken off.
+ * Moves slots between shards. It is stateless: the next move of a slot first finishes any
+ * interrupted one.
  */
 record SlotMover(Shards shards) {
-  /** When it returns the slot is served there. Its callers wait from its freeze until then. */
+  /**
+   * Moves a slot and returns once the target serves it. Requests for the slot wait while it is
+   * frozen.
+   */
   void move(int slot, String to) throws IOException, InterruptedException {
     while (true) {
       ShardMap.Place place =
@@ -36,7 +40,10 @@ record SlotMover(Shards shards) {
     shards.change(Atlas.Kind.END, "", List.of(), slot, move.epoch());
   }
 
-  /** A slot that is not frozen any more was dropped by another mover, behind its last page. */
+  /**
+   * Copies a frozen slot page by page. If it is no longer frozen, another mover has already
+   * finished the copy.
+   */
   private void copy(int slot, ShardMap.Place move) throws IOException, InterruptedException {
     for (String after = ""; ; ) {
       Reply exported =
@@ -59,7 +66,10 @@ record SlotMover(Shards shards) {
     shards.step(shard, Request.step(op, slot, move.epoch(), "", page));
   }
 
-  /** Gives each shard as many slots as any other, by as few moves as that takes; how many. */
+  /**
+   * Balances the slots across the shards with as few moves as possible. Returns the number of
+   * moves.
+   */
   int spread() throws IOException, InterruptedException {
     for (int moves = 0; ; moves++) {
       ShardMap map = shards.look();

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three hosts become five, and slots move, while callers add and read; over gRPC and real disks.
+ * Grows the service from three hosts to five and moves slots under load, over gRPC and real disks.
  */
 @Timeout(240)
 @Tag("slow")
@@ -152,7 +152,7 @@ class ScaleOutTest {
         .containsExactly(
             "[b, c, d, map]", "[a, c, map]", "[a, b, c, map]", "[a, d, map]", "[b, d, map]");
     System.out.printf(
-        "%,d calls, linearizable in %,d steps; %d retries behind a move got the kept reply%n",
+        "%,d calls, linearizable in %,d steps; %d retries after a move got the " + "cached reply%n",
         calls.get(), steps, retriesBehindAMove.get());
   }
 
@@ -163,12 +163,12 @@ class ScaleOutTest {
       operate("PUT", "/hosts/" + id, server.host.address());
     }
     operate("POST", "/shards/a", "n1 n4");
-    operate("POST", "/shards/a", "n1 n4"); // as if the answer were lost
+    operate("POST", "/shards/a", "n1 n4"); // Retry, as if the reply had been lost.
     operate("POST", "/shards/b", "n2 n5");
     operate("PUT", "/shards/d", "n3 n4 n5");
   }
 
-  /** Each write is asked again before its writer's next one, as if its reply had been lost. */
+  /** Runs one client. It repeats each write before the next, as if the reply had been lost. */
   private int call(Shards shards, int caller) throws IOException, InterruptedException {
     record Last(Request request, String reply, String shard) {}
     Map<String, Shards.Writer> writers = new TreeMap<>();

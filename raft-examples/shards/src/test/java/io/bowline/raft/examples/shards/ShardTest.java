@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The steps of a move, in orders in which they may come. */
+/** Tests slot moves, including duplicate and late steps. */
 class ShardTest {
   private static final String KEY = "k";
   private static final int SLOT = Request.slotOf(KEY);
@@ -25,13 +25,13 @@ class ShardTest {
     return shard.apply(Request.on(KEY, Request.Op.ADD, "5", "caller", number));
   }
 
-  /** The page of entries. */
+  /** Moves the slot and returns the exported page of entries. */
   private static Request.Page move(Shard source, Shard target, long epoch) {
     step(source, Request.Op.FREEZE, epoch, "", Request.Page.NONE);
     Request.Page page = step(source, Request.Op.EXPORT, epoch, "", Request.Page.NONE).page();
     step(target, Request.Op.IMPORT, epoch, "", page);
     assertThat(List.of(add(source, 9), add(target, 9)))
-        .as("served by none meanwhile")
+        .as("neither shard serves the slot during the move")
         .containsOnly(Reply.ELSEWHERE);
     step(
         target,

@@ -26,8 +26,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * {@link BootService} without Spring, and without its pages of health and metrics: {@code NUMBER
- * HTTP_PORT [bootstrap]}. Both can be members of one group.
+ * {@link BootService} without Spring or its health and metrics endpoints: {@code NUMBER HTTP_PORT
+ * [bootstrap]}. Both variants can be members of the same group.
  */
 final class PlainService implements AutoCloseable {
   private static final GroupId GROUP = GroupId.of("main");
@@ -88,7 +88,9 @@ final class PlainService implements AutoCloseable {
     }
   }
 
-  /** Requests under way get a second; then a leader hands over. */
+  /**
+   * Gives running requests one second to finish, then closes the host, which transfers leadership.
+   */
   @Override
   public void close() {
     http.stop(1);

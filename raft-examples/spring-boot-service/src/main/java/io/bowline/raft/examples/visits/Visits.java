@@ -5,7 +5,7 @@ import io.bowline.raft.StateMachine;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Counts the visits of each guest. It takes no snapshots, so its log never ends. */
+/** Counts each guest's visits. It takes no snapshots, so its log grows without bound. */
 final class Visits implements StateMachine<String, Long> {
   private final Map<String, Long> counts = new HashMap<>();
 

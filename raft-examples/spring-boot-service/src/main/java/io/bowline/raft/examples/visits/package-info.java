@@ -1,6 +1,6 @@
 /**
- * One HTTP service twice: with Spring Boot ({@code BootService}) and in plain Java ({@code
- * PlainService}). Both replicate {@code Visits}.
+ * Two versions of an HTTP service that replicates {@code Visits}: {@code BootService} with Spring
+ * Boot, and {@code PlainService} in plain Java.
  */
 @NullMarked
 package io.bowline.raft.examples.visits;

@@ -24,19 +24,19 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Two members with Spring Boot and a plain one are one group, asked over HTTP. */
+/** Tests a group of two Spring Boot members and one plain Java member over HTTP. */
 class VisitsServiceTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final List<AutoCloseable> running = new ArrayList<>();
 
-  /** Of Raft for the nodes 1 to 3, then of HTTP. */
+  /** The Raft ports of nodes 1 to 3, followed by their HTTP ports. */
   private final List<Integer> ports = new ArrayList<>();
 
   @TempDir Path directory = Path.of("");
 
-  /** Below the range of outgoing connections: a port stays free while its node is down. */
+  /** Picks ports below the ephemeral range, so that they stay free while a node is down. */
   VisitsServiceTest() {
     for (int port = 18_000; ports.size() < 6; port++) {
       if (isFree(port)) {

@@ -27,8 +27,7 @@ import org.openjdk.jmh.runner.RunnerException;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 
 /**
- * What it costs to compress a snapshot, and what it saves: a state of names and numbers, on one
- * thread.
+ * Measures single-threaded snapshot compression speed and ratio on a state of names and numbers.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.Throughput)
@@ -40,11 +39,11 @@ public class CompressionBenchmark {
   private static final int STATE_BYTES = 16 << 20;
   private static final byte[] PLAIN = state();
 
-  /** Of zlib. */
+  /** The zlib compression level. */
   @Param({"1", "6", "9"})
   public int level;
 
-  /** JMH makes it. */
+  /** Called by JMH. */
   public CompressionBenchmark() {}
 
   private static byte[] state() {
@@ -65,28 +64,28 @@ public class CompressionBenchmark {
     return stored.toByteArray();
   }
 
-  /** Of the whole state. */
+  /** Compresses the whole state. */
   @Benchmark
   public int compress() throws IOException {
     return compressed(level).length;
   }
 
-  /** What the benchmark of reading reads. */
+  /** The compressed input of the decompression benchmark. */
   @State(Scope.Thread)
   public static class Stored {
     private byte[] bytes = {};
 
-    /** JMH makes it. */
+    /** Called by JMH. */
     public Stored() {}
 
-    /** Once for each level. */
+    /** Compresses the state at the level under test. */
     @Setup
     public void write(CompressionBenchmark of) throws IOException {
       bytes = compressed(of.level);
     }
   }
 
-  /** The way back. */
+  /** Decompresses the whole state. */
   @Benchmark
   public long decompress(Stored stored) throws IOException {
     try (InputStream in =
@@ -95,7 +94,9 @@ public class CompressionBenchmark {
     }
   }
 
-  /** Prints both in MiB of state a second, and what is left of the state. */
+  /**
+   * Runs both benchmarks and prints uncompressed MiB per second and the relative compressed size.
+   */
   public static void main(String[] args) throws RunnerException, IOException {
     String name = CompressionBenchmark.class.getName();
     System.out.printf(Locale.ROOT, "%n%12s %6s %8s %7s%n", "", "level", "MiB/s", "stored");

@@ -36,8 +36,8 @@ import org.openjdk.jmh.runner.RunnerException;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 
 /**
- * The cost of the protocol itself, on one thread: a leader of three takes a batch of entries of 32
- * bytes, sends it to both peers, hears that its own disk and both peers have it, and commits.
+ * Measures the protocol core on one thread. The leader of three nodes appends a batch of 32-byte
+ * entries, sends it, receives acknowledgements from its disk and both followers, and commits.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.Throughput)
@@ -62,7 +62,7 @@ public class CoreBenchmark {
   private long write;
   private long committed;
 
-  /** JMH makes it. */
+  /** Called by JMH. */
   public CoreBenchmark() {
     core = newCore();
   }
@@ -94,7 +94,7 @@ public class CoreBenchmark {
     return new Incarnation(1, id.hashCode());
   }
 
-  /** A leader whose no-op is committed. */
+  /** Elects the node and commits its no-op entry. */
   @Setup
   public void elect() {
     core = newCore();
@@ -121,7 +121,7 @@ public class CoreBenchmark {
     return committed;
   }
 
-  /** The runtime cuts and writes, the peers answer. */
+  /** Feeds the core the send, fsync and acknowledgement events for {@code count} new entries. */
   private void settle(int count) {
     last += count;
     for (NodeId peer : PEERS) {

@@ -1,6 +1,6 @@
 /**
- * What the protocol alone costs, without disk, network and threads: it reaches behind the public
- * API, as no embedder can. Begin with {@code CoreBenchmark}.
+ * JMH microbenchmarks without disk, network or threads. {@code CoreBenchmark} uses internal APIs
+ * that applications cannot access.
  */
 @NullMarked
 package io.bowline.raft.examples.bench.core;
