@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/** What an operator types into the terminal of a node: one line for each wish of RaftAdmin. */
+/** Parses and runs the commands typed at a node's terminal, using {@link RaftAdmin}. */
 final class AdminConsole {
   static final String HELP =
       """
@@ -30,7 +30,7 @@ final class AdminConsole {
       promote ID | demote ID | remove ID | remove-learner ID | describe ID PRIORITY [ATTRIBUTE...]
       set session-seconds|sessions|replies-per-session|reply-bytes|lease-millis NUMBER
       raise-feature-level LEVEL | raise-application-level LEVEL
-      a wish takes --at=INDEX --within=SECONDS --within-bytes=BYTES --force""";
+      membership changes accept --at=INDEX --within=SECONDS --within-bytes=BYTES --force""";
 
   private final RaftNode<?, ?> node;
   private final Consumer<String> progress;
@@ -40,7 +40,7 @@ final class AdminConsole {
     this.progress = progress;
   }
 
-  /** The answer to that line, when there is one; never fails. */
+  /** Runs a command line. The future yields the text to print, including for errors. */
   CompletableFuture<String> answer(String line) {
     CompletableFuture<String> answer;
     try {
@@ -51,7 +51,7 @@ final class AdminConsole {
     return answer.exceptionally(
         e -> {
           Throwable cause = e instanceof CompletionException ? e.getCause() : e;
-          return "not understood: " + (cause == null ? e : cause.getMessage()) + "; try help";
+          return "error: " + (cause == null ? e : cause.getMessage()) + "; type help for usage";
         });
   }
 
@@ -71,7 +71,7 @@ final class AdminConsole {
       return node.status().thenApply(MemberLines::of);
     } else if (words.equals(List.of("cancel"))) {
       admin.cancel();
-      return completedFuture("the wish that waits here, if any, is cancelled");
+      return completedFuture("cancelled this node's pending membership change, if any");
     }
     if (words.size() == 2 && words.get(0).equals("backup")) {
       return BackupFile.write(admin, Path.of(words.get(1)));
@@ -83,7 +83,7 @@ final class AdminConsole {
     return wish(admin, words).thenApply(AdminConsole::text);
   }
 
-  /** It is told with each heartbeat: more often than anybody reads. */
+  /** Prints catch-up progress at most once per second; the leader reports it on every heartbeat. */
   private Consumer<CatchUp> eachSecond() {
     AtomicLong told = new AtomicLong(System.nanoTime());
     return now -> {
@@ -101,7 +101,7 @@ final class AdminConsole {
       case "--at" -> admin.at(Long.parseLong(value));
       case "--within" -> admin.within(Duration.ofSeconds(Long.parseLong(value)));
       case "--within-bytes" -> admin.withinBytes(Long.parseLong(value));
-      default -> throw new IllegalArgumentException("there is no option " + option);
+      default -> throw new IllegalArgumentException("unknown option " + option);
     };
   }
 
@@ -122,7 +122,8 @@ final class AdminConsole {
       case "set/2" -> set(admin, w.get(1), Long.parseLong(w.get(2)));
       case "raise-feature-level/1" -> admin.raiseFeatureLevel(Integer.parseInt(w.get(1)));
       case "raise-application-level/1" -> admin.raiseApplicationLevel(Integer.parseInt(w.get(1)));
-      default -> throw new IllegalArgumentException("'" + String.join(" ", w) + "' is no wish");
+      default ->
+          throw new IllegalArgumentException("invalid command '" + String.join(" ", w) + "'");
     };
   }
 
@@ -130,7 +131,10 @@ final class AdminConsole {
     return NodeId.of(words.get(at));
   }
 
-  /** Reads, changes one, and writes at the index that it read: nobody's change is undone. */
+  /**
+   * Changes one group setting. The write is conditional on the membership index that was read, so
+   * it cannot overwrite a concurrent change.
+   */
   private static CompletableFuture<MembershipOutcome> set(RaftAdmin admin, String name, long to) {
     return admin
         .members()
@@ -150,7 +154,7 @@ final class AdminConsole {
       case "replies-per-session" -> replies = Math.toIntExact(to);
       case "reply-bytes" -> bytes = to;
       case "lease-millis" -> lease = Duration.ofMillis(to).toNanos();
-      default -> throw new IllegalArgumentException("there is no setting " + name);
+      default -> throw new IllegalArgumentException("unknown setting " + name);
     }
     return new GroupSettings(
         lifetime, sessions, replies, bytes, lease, old.featureLevel(), old.applicationLevel());
@@ -174,7 +178,10 @@ final class AdminConsole {
       return "refused " + refused.reason() + ": " + refused.message();
     }
     MembershipOutcome.Unknown unknown = (MembershipOutcome.Unknown) outcome;
-    return "unknown: " + unknown.reason() + "; ask the leader with --at=" + unknown.readIndex();
+    return "unknown: "
+        + unknown.reason()
+        + "; retry on the leader with --at="
+        + unknown.readIndex();
   }
 
   private static String text(Membership members) {

@@ -10,11 +10,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.CompletableFuture;
 
-/** A backup as a file that is durable when it is told, or is not there. */
+/** Writes a backup to a file. The file is fsynced on success and deleted if the backup fails. */
 final class BackupFile {
   private BackupFile() {}
 
-  /** What became of it, for an operator; it overwrites nothing. */
+  /** Writes to {@code file}, which must not exist. The future yields a message for the operator. */
   static CompletableFuture<String> write(RaftAdmin admin, Path file) {
     try {
       FileChannel out =
@@ -24,7 +24,7 @@ final class BackupFile {
           .thenApplyAsync(outcome -> end(outcome, out, file));
     } catch (IOException e) {
       return CompletableFuture.completedFuture(
-          "refused: " + e + "; name a new file that can be written");
+          "refused: " + e + "; choose a writable path that does not exist yet");
     }
   }
 

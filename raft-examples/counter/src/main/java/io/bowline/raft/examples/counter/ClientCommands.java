@@ -22,16 +22,16 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands for users: each asks the cluster once and prints the answer. */
+/** The client subcommands. Each sends a request to the cluster and prints the reply. */
 abstract class ClientCommands {
   static final GroupId GROUP = GroupId.of("counters");
 
-  /** All clients of this process share it; it lives as long. */
+  /** Shared by all clients in this process and never closed. */
   static final GrpcClientTransport TRANSPORT = GrpcClientTransport.plaintext();
 
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-  /** One question. */
+  /** A blocking client call. */
   @FunctionalInterface
   private interface Question {
     Outcome<List<Count>> ask(RaftClient<Command, List<Count>> client) throws InterruptedException;
@@ -43,19 +43,20 @@ abstract class ClientCommands {
       scope = CommandLine.ScopeType.INHERIT,
       paramLabel = "ID=HOST:PORT",
       defaultValue = "n1=127.0.0.1:7101,n2=127.0.0.1:7102,n3=127.0.0.1:7103",
-      description = "All nodes (default: ${DEFAULT-VALUE}).")
+      description = "The IDs and addresses of all nodes (default: ${DEFAULT-VALUE}).")
   private Map<String, String> nodes = Map.of();
 
-  /** Where that node listens. */
+  /** Returns the address that {@code --nodes} gives for the node. */
   final String address(String id) {
     String address = nodes.get(id);
     if (address == null) {
-      throw new IllegalArgumentException(id + " is none of --nodes " + nodes.keySet());
+      throw new IllegalArgumentException(
+          "node " + id + " is not listed in --nodes " + nodes.keySet());
     }
     return address;
   }
 
-  /** All nodes, as voters. */
+  /** Returns a membership in which every node in {@code --nodes} is a voter. */
   final Membership membership() {
     return Membership.of(
         nodes.entrySet().stream()
@@ -63,7 +64,7 @@ abstract class ClientCommands {
             .toArray(Member[]::new));
   }
 
-  /** A client of these nodes. */
+  /** Opens a counter client. The caller must close it. */
   static RaftClient<Command, List<Count>> client(Collection<String> addresses) {
     return RaftClient.builder()
         .group(GROUP)
@@ -92,7 +93,7 @@ abstract class ClientCommands {
     return ask(client -> client.queryAndWait(new Command("", limit)));
   }
 
-  @CommandLine.Command(description = "Prints what each node says of itself.")
+  @CommandLine.Command(description = "Prints the status of each node.")
   public int status() {
     boolean served = false;
     for (Map.Entry<String, String> node : nodes.entrySet()) {
@@ -120,7 +121,7 @@ abstract class ClientCommands {
     }
   }
 
-  /** Only a leader answers a query; another names its leader. */
+  /** Finds a node's role by sending it a query: a leader answers, and a follower redirects. */
   private static String said(String address) {
     try (DirectLine line = DirectLine.to(address, PATIENCE)) {
       ClientReply reply = line.query("", PATIENCE).get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
@@ -134,7 +135,7 @@ abstract class ClientCommands {
       return "does not answer";
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return "was not asked";
+      return "interrupted";
     }
   }
 }

@@ -9,21 +9,21 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The program: this class serves, {@link ClientCommands} ask, {@link Demo} shows it all. */
+/** Entry point. Defines {@code serve}; see also {@link ClientCommands} and {@link Demo}. */
 @CommandLine.Command(
     name = "counter",
     mixinStandardHelpOptions = true,
-    description = "Counters by name, replicated.",
+    description = "Replicated named counters.",
     subcommands = Demo.class)
 final class CounterMain extends ClientCommands {
   public static void main(String[] args) {
     System.exit(new CommandLine(new CounterMain()).execute(args));
   }
 
-  @CommandLine.Command(description = "Serves one node until it is stopped.")
+  @CommandLine.Command(description = "Runs one node until it is stopped.")
   void serve(
-      @Parameters(paramLabel = "ID", description = "Which of the nodes.") String id,
-      @Option(names = "--data", required = true, description = "Its directory.") Path data,
+      @Parameters(paramLabel = "ID", description = "This node's ID in --nodes.") String id,
+      @Option(names = "--data", required = true, description = "The data directory.") Path data,
       @CommandLine.Mixin Start start,
       @Option(names = "--child", hidden = true) boolean child)
       throws Exception {

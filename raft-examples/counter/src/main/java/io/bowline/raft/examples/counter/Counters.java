@@ -14,14 +14,14 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The replicated state: counters by name. */
+/** The replicated state machine: a map of named counters. */
 final class Counters
     implements StateMachine<Counters.Command, List<Counters.Count>>, Snapshottable {
   static final Codec<Command> COMMANDS = Codec.of(Command::encode, Command::decode);
   static final Codec<List<Count>> COUNTS = Codec.of(c -> Count.encode(c.stream()), Count::decode);
-  private volatile PersistentMap<Count> counts = PersistentMap.empty(); // reports read it too
+  private volatile PersistentMap<Count> counts = PersistentMap.empty(); // also read for status
 
-  /** Adds to a name. As a query: that name's count, or without a name the highest so many. */
+  /** Adds to a counter. As a query, reads it; an empty name reads the top {@code number}. */
   record Command(String name, long number) {
     byte[] encode() {
       byte[] utf8 = name.getBytes(UTF_8);
@@ -34,7 +34,7 @@ final class Counters
     }
   }
 
-  /** A counter; many are a line of text each. */
+  /** A counter's value. A list is encoded as one line of text per counter. */
   record Count(String name, long value) {
     static byte[] encode(Stream<Count> counts) {
       return counts.map(c -> c.value + " " + c.name).collect(joining("\n")).getBytes(UTF_8);
@@ -68,7 +68,7 @@ final class Counters
 
   @Override
   public StateSnapshot snapshot() {
-    PersistentMap<Count> now = counts; // which never changes
+    PersistentMap<Count> now = counts; // immutable, so no copy is needed
     return out -> out.write(Count.encode(now.values()));
   }
 

@@ -24,7 +24,10 @@ import me.tongfei.progressbar.ProgressBarStyle;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Three processes count words, lose their leader, get other members, and lose no word. */
+/**
+ * Counts words on a three-process cluster while killing the leader and changing the membership,
+ * then checks the result against a local count.
+ */
 @picocli.CommandLine.Command(
     name = "demo",
     description =
@@ -42,10 +45,13 @@ final class Demo implements Callable<Integer> {
   @Parameters(
       paramLabel = "FILE",
       arity = "0..*",
-      description = "Text files; default: this project's own, at most 1 MiB of them.")
+      description = "Text files to count (default: up to 1 MiB of this project's files).")
   List<Path> files = new ArrayList<>();
 
-  @Option(names = "--directory", defaultValue = "target/demo", description = "For data and logs.")
+  @Option(
+      names = "--directory",
+      defaultValue = "target/demo",
+      description = "Directory for data and logs. Its contents are deleted first.")
   Path directory = Path.of("target", "demo");
 
   @Override
@@ -59,7 +65,7 @@ final class Demo implements Callable<Integer> {
       System.out.printf(
           "%,d words in %d files; three members, data in %s%n",
           words.words().size(), words.files(), directory);
-      cluster.startAll(); // the last two only wait until they are wanted
+      cluster.startAll(); // the last two nodes stay idle until they are added
       cluster.awaitLeader(PATIENCE);
       try (WordLoad load = new WordLoad(words.words(), cluster.addresses().subList(0, FOUNDERS))) {
         return run(cluster, words, load);
@@ -67,7 +73,7 @@ final class Demo implements Callable<Integer> {
     }
   }
 
-  /** A node's process: this class path, this program, {@code serve}. */
+  /** Builds the command line that runs {@code serve} for a node in a child JVM. */
   private static List<String> command(LocalCluster cluster, int number) {
     List<String> nodes = new ArrayList<>();
     for (int i = 0; i < cluster.size(); i++) {
@@ -100,10 +106,10 @@ final class Demo implements Callable<Integer> {
       killedNanos = System.nanoTime();
       cluster.process(killed).kill();
       load.ease();
-      bar.setExtraMessage(cluster.name(killed) + " led and was killed");
-      cluster.awaitLeader(PATIENCE); // before the restart, so that the others did it alone
+      bar.setExtraMessage("killed leader " + cluster.name(killed));
+      cluster.awaitLeader(PATIENCE); // the survivors must elect a leader on their own
       cluster.start(killed);
-      bar.setExtraMessage(cluster.name(killed) + " is back");
+      bar.setExtraMessage("restarted " + cluster.name(killed));
       for (String wish : wishes(cluster, killed)) {
         String answer = Operator.wish(cluster, wish, PATIENCE);
         changes.add(
@@ -122,7 +128,7 @@ final class Demo implements Callable<Integer> {
     return verdict(words, counted, load);
   }
 
-  /** A fourth member, and a new machine for one of the two that were not killed. */
+  /** Returns console commands that add a fourth member and replace one of the surviving nodes. */
   private static List<String> wishes(LocalCluster cluster, int killed) {
     String old = cluster.name((killed + 1) % FOUNDERS);
     return List.of("add " + at(cluster, ADDED), "replace " + old + " " + at(cluster, SUCCESSOR));
@@ -132,12 +138,12 @@ final class Demo implements Callable<Integer> {
     return cluster.name(number) + " " + cluster.addresses().get(number);
   }
 
-  /** While the words go on. A node takes them by itself, too, once its log has become longer. */
+  /** Requests snapshots under load, because the log is too short to trigger them automatically. */
   private static void takeSnapshots(LocalCluster cluster) throws IOException {
     for (int number = 0; number < FOUNDERS; number++) {
       String answer = cluster.process(number).ask("snapshot", PATIENCE).orElse("no answer");
       if (!answer.startsWith("Taken")) {
-        throw new IOException(cluster.name(number) + " took no snapshot: " + answer);
+        throw new IOException(cluster.name(number) + " failed to take a snapshot: " + answer);
       }
     }
   }
@@ -160,7 +166,7 @@ final class Demo implements Callable<Integer> {
     bar.stepTo(load.settled());
   }
 
-  /** Waits until that node has applied what the leader has, and holds the same counts. */
+  /** Waits until the node has the same applied index and counters as the leader. */
   private static Report awaitEqual(LocalCluster cluster, int node) throws IOException {
     long deadline = System.nanoTime() + PATIENCE.toNanos();
     while (System.nanoTime() < deadline) {
@@ -191,7 +197,7 @@ final class Demo implements Callable<Integer> {
         all.reply().forEach(count -> counts.put(count.name(), count.value()));
         return counts;
       }
-      throw new IOException("the counts cannot be read: " + outcome);
+      throw new IOException("cannot read the counters: " + outcome);
     }
   }
 
@@ -243,9 +249,10 @@ final class Demo implements Callable<Integer> {
         .forEach(
             word ->
                 System.out.printf(
-                    "WRONG: %s is %s, not %s%n", word, counted.get(word), expected.get(word)));
+                    "WRONG: the count of %s is %s, expected %s%n",
+                    word, counted.get(word), expected.get(word)));
     System.out.printf(
-        "WRONG: %,d of %,d acknowledged; the last problem: %s%n",
+        "WRONG: %,d of %,d increments acknowledged; last error: %s%n",
         load.acknowledged(), words.words().size(), load.lastProblem());
     return 1;
   }

@@ -20,8 +20,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 
 /**
- * Asks one node and no other: no redirect, no retry. What it was asked and did not answer when the
- * connection closed ends {@code Unknown}.
+ * A client for exactly one node, which neither follows redirects nor retries requests. Requests
+ * that are pending when the connection closes complete as {@code Unknown}.
  */
 final class DirectLine implements ClientTransport.Listener, AutoCloseable {
   private static final long RETRY_NANOS = 20_000_000;
@@ -36,7 +36,7 @@ final class DirectLine implements ClientTransport.Listener, AutoCloseable {
     connection = transport.connect(address, this);
   }
 
-  /** Connects; tries again until it has, or for so long. */
+  /** Connects and completes the handshake, retrying until the timeout expires. */
   static DirectLine to(String address, Duration patience)
       throws TimeoutException, InterruptedException {
     long deadline = System.nanoTime() + patience.toNanos();
@@ -49,10 +49,10 @@ final class DirectLine implements ClientTransport.Listener, AutoCloseable {
           return line;
         }
         line.close();
-        LockSupport.parkNanos(RETRY_NANOS); // its group is not open yet
+        LockSupport.parkNanos(RETRY_NANOS); // the node has not opened the group yet
       } catch (ExecutionException e) {
         line.close();
-        LockSupport.parkNanos(RETRY_NANOS); // refused: it may be starting
+        LockSupport.parkNanos(RETRY_NANOS); // connection refused: the node may still be starting
       } catch (TimeoutException | InterruptedException e) {
         line.close();
         throw e;
@@ -113,7 +113,7 @@ final class DirectLine implements ClientTransport.Listener, AutoCloseable {
 
   @Override
   public void writable() {
-    // each question is alone: nothing waits for room
+    // Requests are never queued here, so there is nothing to resume.
   }
 
   @Override

@@ -9,11 +9,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What a node knows of its members, for a person. */
+/** Formats membership and catch-up progress for the admin console. */
 final class MemberLines {
   private MemberLines() {}
 
-  /** A line for the group and one for each member; a leader knows more of them. */
+  /**
+   * Formats a summary line and one line per member. On the leader, includes replication progress.
+   */
   static String of(NodeStatus status) {
     StringBuilder head = new StringBuilder("index " + status.membershipIndex());
     head.append(status.leader() == null ? ", no leader" : ", leader " + status.leader());
@@ -47,9 +49,11 @@ final class MemberLines {
     }
     return String.format(
         Locale.ROOT,
-        "%s: %s, %s, match %d, applied %d, lacks %d entries, %d bytes%s%s",
+        "%s: %s, %s, match %d, applied %d, lag %d entries, %d bytes%s%s",
         of(seen.member()),
-        seen.lastHeard().map(ago -> "heard " + ago.toMillis() + " ms ago").orElse("never heard"),
+        seen.lastHeard()
+            .map(ago -> "last contact " + ago.toMillis() + " ms ago")
+            .orElse("no contact yet"),
         seen.replication(),
         seen.matchIndex(),
         seen.applied(),
@@ -64,7 +68,7 @@ final class MemberLines {
   static String of(CatchUp now) {
     return String.format(
         Locale.ROOT,
-        "%s catches up: %,d bytes sent, %,d a second, %,d entries to go",
+        "%s is catching up: %,d bytes sent, %,d bytes/s, %,d entries remaining",
         now.id(),
         now.bytes(),
         now.bytesPerSecond(),

@@ -11,14 +11,15 @@ import java.util.List;
 import java.util.Scanner;
 import java.util.concurrent.CountDownLatch;
 
-/** Answers a node's parent or its operator while its process serves. */
+/** Serves status and admin commands on a node's stdin, for an operator or a parent process. */
 final class NodeReports {
   private NodeReports() {}
 
-  /** Until a signal ends the process, or a child's parent goes. */
+  /** Blocks until the process is terminated or, in child mode, until the parent closes stdin. */
   static void serve(RaftHost host, RaftNode<?, ?> node, Counters counters, boolean child)
       throws IOException, InterruptedException {
-    // on SIGTERM and Ctrl-C: a leader that is closed hands over, and nobody waits for an election
+    // Close the host on SIGTERM and Ctrl-C, so that a leader transfers leadership and clients do
+    // not have to wait for an election timeout.
     Runtime.getRuntime().addShutdownHook(new Thread(host::close, "stop"));
     if (child) {
       AdminConsole console = new AdminConsole(node, System.err::println);
@@ -34,10 +35,10 @@ final class NodeReports {
 
     System.out.println("serving " + node.group() + "; type help, or stop it with Ctrl-C");
     listen(new AdminConsole(node, System.out::println));
-    new CountDownLatch(1).await(); // it needs no terminal to serve
+    new CountDownLatch(1).await(); // keep serving after stdin is closed
   }
 
-  /** Reads on while a wish runs, which may be cancelled. */
+  /** Reads commands without waiting for their results, so that a pending one can be cancelled. */
   private static void listen(AdminConsole console) {
     Scanner lines = new Scanner(System.in, StandardCharsets.UTF_8);
     while (lines.hasNextLine()) {
@@ -48,7 +49,7 @@ final class NodeReports {
     }
   }
 
-  /** The line that {@code lab.Report} reads. */
+  /** Returns the node's status as one line of {@code name=value} pairs for the parent process. */
   static String report(RaftNode<?, ?> node, Counters counters) {
     NodeStatus status = node.status().join();
     SnapshotStatus.Newest snapshot = status.snapshots().newest();

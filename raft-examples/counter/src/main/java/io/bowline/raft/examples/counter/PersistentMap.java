@@ -11,16 +11,19 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values by name, which never change: {@link #with} gives another map that shares nearly all of
- * this one. So to keep a map as it was costs nothing. A treap: a search tree by name, and a heap by
- * rank.
+ * An immutable map with string keys. {@link #with} returns a new map that shares most of its
+ * structure with this one, so a snapshot needs no copy.
  *
- * @param <V> what stands under a name
+ * <p>Implemented as a treap: a binary search tree by name and a max-heap by rank.
+ *
+ * @param <V> the value type
  */
 final class PersistentMap<V> {
-  /** Of the highest rank in its tree. */
+  /** A subtree. Invariant: no descendant has a higher rank than its root. */
   private record Tree<V>(String name, V value, @Nullable Tree<V> left, @Nullable Tree<V> right) {
-    /** A mixed hash: names that came in order would give a list and no tree. */
+    /**
+     * The heap priority. The hash is scrambled so that sequential names do not unbalance the tree.
+     */
     int rank() {
       return name.hashCode() * 0x9E3779B9;
     }
@@ -40,7 +43,7 @@ final class PersistentMap<V> {
     return new PersistentMap<>(null);
   }
 
-  /** All of them, each under its name. */
+  /** Builds a map of the values, using {@code name} to derive each key. */
   static <V> PersistentMap<V> of(Iterable<V> values, Function<V, String> name) {
     PersistentMap<V> map = empty();
     for (V value : values) {
@@ -49,7 +52,7 @@ final class PersistentMap<V> {
     return map;
   }
 
-  /** The same with that value under that name. */
+  /** Returns a map in which {@code name} maps to {@code value}. This map is unchanged. */
   PersistentMap<V> with(String name, V value) {
     return new PersistentMap<>(put(root, name, value));
   }
@@ -82,14 +85,14 @@ final class PersistentMap<V> {
     return at == null ? otherwise : at.value;
   }
 
-  /** All values, in the order of their names. */
+  /** Returns the values, sorted by name. */
   Stream<V> values() {
     return StreamSupport.stream(
         Spliterators.spliteratorUnknownSize(new InOrder<>(root), Spliterator.ORDERED), false);
   }
 
   private static final class InOrder<V> implements Iterator<V> {
-    /** Trees whose left part is behind us. */
+    /** Nodes whose value and right subtree are still to be visited; the next node is on top. */
     private final Deque<Tree<V>> open = new ArrayDeque<>();
 
     InOrder(@Nullable Tree<V> root) {

@@ -6,18 +6,19 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Membership;
 import picocli.CommandLine.Option;
 
-/** How a node comes to its group. Only its very first start is told; a later one resumes. */
+/** Options that select bootstrap or join on a node's first start. The default is to resume. */
 final class Start {
-  @Option(names = "--first", description = "All found the group together.")
+  @Option(names = "--first", description = "Bootstraps a new group. Use it on every initial node.")
   private boolean first;
 
-  @Option(names = "--join", description = "It waits until the leader is told to add it.")
+  @Option(names = "--join", description = "Waits to be added to an existing group.")
   private boolean join;
 
-  /** To one that resumes the nodes say where else to look for its peers. */
+  /** Opens the group. When resuming, {@code nodes} only supplies extra addresses for peers. */
   <C, R> RaftNode<C, R> open(GroupBuilder<C, R> group, Membership nodes) throws RaftException {
     if (first && join) {
-      throw new IllegalArgumentException("--first founds a group, --join needs one: give one");
+      throw new IllegalArgumentException(
+          "use either --first (create a group) or --join (join an existing group), not both");
     }
     if (join) {
       return group.join();

@@ -15,7 +15,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Several clients add one for each word, each with some calls in flight. */
+/**
+ * The demo's workload: several pipelined clients submit one increment per word. Each completed call
+ * starts the next one, on the client's callback thread.
+ */
 final class WordLoad implements AutoCloseable {
   private static final int CLIENTS = 4;
   private static final int IN_FLIGHT = 256;
@@ -31,7 +34,7 @@ final class WordLoad implements AutoCloseable {
   private final long[] sentNanos;
   private final long[] doneNanos;
 
-  /** A client for each call that it has not made; guarded by this, as {@code eased} is. */
+  /** One element per call slot suspended by throttling. Guarded by {@code this}. */
   private final List<RaftClient<Command, List<Count>>> resting = new ArrayList<>();
 
   private boolean eased;
@@ -79,7 +82,7 @@ final class WordLoad implements AutoCloseable {
       doneNanos[word] = System.nanoTime();
     } else if (outcome instanceof Outcome.NotCommitted<List<Count>> refused
         && refused.refusal().retryable()) {
-      refusals.increment(); // it was certainly not counted
+      refusals.increment(); // definitely not committed, so a retry is safe
       CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS)
           .execute(() -> send(client, word));
       return;
@@ -96,12 +99,12 @@ final class WordLoad implements AutoCloseable {
     return eased && resting.size() < CLIENTS * IN_FLIGHT - EASED_IN_FLIGHT && resting.add(client);
   }
 
-  /** Few calls are in flight from now on, so that the words outlast what is done meanwhile. */
+  /** Reduces the calls in flight, so that the workload lasts through the membership changes. */
   synchronized void ease() {
     eased = true;
   }
 
-  /** Ends {@link #ease}. */
+  /** Restores full concurrency after {@link #ease}. */
   void hurry() {
     List<RaftClient<Command, List<Count>>> woken;
     synchronized (this) {
@@ -112,7 +115,7 @@ final class WordLoad implements AutoCloseable {
     woken.forEach(this::sendNext);
   }
 
-  /** How many words have come to an end. */
+  /** Returns the number of words with a final outcome, successful or not. */
   int settled() {
     return settled.get();
   }
@@ -121,12 +124,12 @@ final class WordLoad implements AutoCloseable {
     return acknowledged.sum();
   }
 
-  /** By the clients themselves, within their sessions, and by this load. */
+  /** Returns the number of retries, both inside the clients and by this workload. */
   long retried() {
     return refusals.sum() + clients.stream().mapToLong(client -> client.stats().retries()).sum();
   }
 
-  /** What the last call said that was neither acknowledged nor safe to repeat. */
+  /** Describes the most recent failure that could not be retried safely. */
   String lastProblem() {
     return lastProblem;
   }
@@ -138,7 +141,7 @@ final class WordLoad implements AutoCloseable {
     return last > first ? acknowledged() * 1e9 / (last - first) : 0;
   }
 
-  /** That part of the calls took no longer than this. */
+  /** Returns the latency of acknowledged calls at the given quantile, from 0 to 1. */
   Duration latency(double part) {
     long[] nanos = new long[words.size()];
     int count = 0;
@@ -151,7 +154,7 @@ final class WordLoad implements AutoCloseable {
     return Duration.ofNanos(count == 0 ? 0 : nanos[(int) (part * (count - 1))]);
   }
 
-  /** The longest time without an acknowledgement that ended after that instant. */
+  /** Returns the longest gap between acknowledgements that ended after the given time. */
   Duration gapAfter(long instantNanos) {
     AckTimes acks = new AckTimes();
     Arrays.stream(doneNanos).filter(nanos -> nanos != 0).forEach(acks::add);

@@ -21,7 +21,7 @@ record Words(int files, long bytes, List<String> words) {
       Set.of("java", "md", "xml", "proto", "properties", "scenario", "yml", "txt", "sh");
   private static final Set<String> SKIPPED = Set.of("target", ".git");
 
-  /** Reads the files as far as they stay within so many bytes together. */
+  /** Reads the files in order, skipping any that would take the total above {@code maxBytes}. */
   static Words read(List<Path> files, long maxBytes) throws IOException {
     List<String> words = new ArrayList<>();
     long bytes = 0;
@@ -37,7 +37,7 @@ record Words(int files, long bytes, List<String> words) {
     return new Words(read, bytes, words);
   }
 
-  /** The text files of the project around the working directory, in the order of their names. */
+  /** Lists the text files of the Maven project containing the working directory, sorted by path. */
   static List<Path> projectFiles() throws IOException {
     Path root = Path.of("").toAbsolutePath();
     for (Path up = root.getParent();
@@ -50,7 +50,7 @@ record Words(int files, long bytes, List<String> words) {
     }
   }
 
-  /** Each word's count: what the cluster must agree with. */
+  /** Counts the words locally, giving the result expected from the cluster. */
   Map<String, Long> counts() {
     Map<String, Long> counts = new HashMap<>();
     words.forEach(word -> counts.merge(word, 1L, Long::sum));
@@ -74,7 +74,7 @@ record Words(int files, long bytes, List<String> words) {
         words.add(matcher.group().toLowerCase(Locale.ROOT));
       }
     } catch (CharacterCodingException e) {
-      throw new IOException(file + " is not text in UTF-8: leave it out", e);
+      throw new IOException(file + " is not UTF-8 text: remove it from the file list", e);
     }
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Counters by name, replicated: what an embedder writes ({@code Counters}, {@code CounterMain}) and
- * a demo that counts words while their leader is killed and members change. Begin with {@code
- * Counters}.
+ * A replicated counter service. {@code Counters} (the state machine) and {@code CounterMain} (the
+ * server) show the code an application needs; read them first. {@code Demo} counts words while it
+ * kills the leader and changes the membership.
  */
 @NullMarked
 package io.bowline.raft.examples.counter;

@@ -3,17 +3,17 @@ package io.bowline.raft.examples.lab;
 import java.time.Duration;
 import java.util.Arrays;
 
-/** When acknowledgements came, on the clock of System.nanoTime. Safe from any thread. */
+/** Records the {@link System#nanoTime} of each acknowledgement. Thread-safe. */
 public final class AckTimes {
-  private long[] times = new long[1 << 12]; // guarded by this, as all below
+  private long[] times = new long[1 << 12]; // all fields are guarded by this
   private int count;
 
-  /** One came now. */
+  /** Records an acknowledgement at the current time. */
   public void add() {
     add(System.nanoTime());
   }
 
-  /** One came then. */
+  /** Records an acknowledgement at the given time. */
   public synchronized void add(long nanos) {
     if (count == times.length) {
       times = Arrays.copyOf(times, 2 * count);
@@ -21,17 +21,17 @@ public final class AckTimes {
     times[count++] = nanos;
   }
 
-  /** How many came. */
+  /** Returns the number of recorded acknowledgements. */
   public synchronized int count() {
     return count;
   }
 
-  /** The first one after that instant; 0 if there is none. */
+  /** Returns the time of the first acknowledgement after the given time, or 0 if there is none. */
   public synchronized long firstAfter(long instantNanos) {
     return Arrays.stream(times, 0, count).filter(nanos -> nanos - instantNanos > 0).min().orElse(0);
   }
 
-  /** The longest time without an acknowledgement that ended after that instant. */
+  /** Returns the longest gap between acknowledgements that ended after the given time. */
   public synchronized Duration gapAfter(long instantNanos) {
     long[] sorted = Arrays.copyOf(times, count);
     Arrays.sort(sorted);

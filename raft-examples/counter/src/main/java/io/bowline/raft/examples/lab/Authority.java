@@ -9,9 +9,8 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 
 /**
- * A certificate authority for trials, by the commands of {@code openssl} that
- * docs/operations/security.md shows. Each holder gets a directory with the three files of a secret
- * of Kubernetes.
+ * A CA for tests and demos that runs {@code openssl}. Each identity gets a directory laid out like
+ * a Kubernetes TLS secret: {@code tls.crt}, {@code tls.key} and {@code ca.crt}. Not thread-safe.
  */
 public final class Authority {
   private static final String KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
@@ -19,29 +18,32 @@ public final class Authority {
   private final Path directory;
   private final String cluster;
 
-  /** A new one, whose files lie there. */
+  /** Generates a new CA key and self-signed certificate in {@code directory}. */
   public Authority(Path directory, String cluster) throws IOException {
     this.directory = Files.createDirectories(directory).toAbsolutePath();
     this.cluster = cluster;
     openssl("req -x509 " + KEY + " -keyout ca.key -out ca.crt -subj /CN=" + cluster + " -days 365");
   }
 
-  /** Of a holder's directory. */
+  /** Returns the TLS configuration for a directory returned by {@code issue}. */
   public static Tls tls(Path held) {
     return Tls.of(held.resolve("tls.crt"), held.resolve("tls.key"), held.resolve("ca.crt"));
   }
 
-  /** Where the holders' directories are, such as {@code node/n1}. */
+  /** Returns the CA's directory, which has a subdirectory per identity, such as {@code node/n1}. */
   public Path directory() {
     return directory;
   }
 
-  /** For a holder such as {@code node/n1}, for 90 days; in place of the one that it has. */
+  /** Issues a 90-day certificate for an identity such as {@code node/n1}, replacing any old one. */
   public Path issue(String holder) throws IOException {
     return issue(holder, cluster + "/" + holder, 90);
   }
 
-  /** Into that place, for {@code bowline://NAME}; with days below 0 one that has expired. */
+  /**
+   * Issues a certificate for {@code bowline://NAME} into the given subdirectory. A negative {@code
+   * days} produces an expired certificate.
+   */
   public Path issue(String place, String name, int days) throws IOException {
     Path held = Files.createDirectories(directory.resolve(place));
     openssl(

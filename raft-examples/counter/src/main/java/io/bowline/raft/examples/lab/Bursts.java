@@ -9,8 +9,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets what one thread submits in a row leave as one message, as what the callbacks of the bench
- * submit does. A message for each call would cost several times the processors for the same rate.
+ * A client transport that combines consecutive requests from one thread into one message. This
+ * matches the batching that the closed-loop benchmark gets in its callbacks. One message per
+ * request would need several times as much CPU at the same rate.
  */
 final class Bursts implements ClientTransport {
   private final ClientTransport real;
@@ -21,7 +22,11 @@ final class Bursts implements ClientTransport {
     this.real = real;
   }
 
-  /** For one thread only. A connection that does not take the burst is closed, and so repeated. */
+  /**
+   * Runs {@code submits} and sends its requests as one batch per connection. A connection that
+   * rejects its batch is closed, which makes the client retry. Only one thread may call this
+   * method.
+   */
   void together(Runnable submits) {
     holder = Thread.currentThread();
     submits.run();

@@ -4,15 +4,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The longest time without an acknowledgement, of whichever client. Safe from any thread. */
+/** Tracks the longest interval in which no client received an acknowledgement. Thread-safe. */
 public final class Gaps {
-  /** Longer gaps are told with their time, by which the logs of the nodes explain them. */
+  /** Longer gaps are printed with a timestamp, for correlation with the node logs. */
   private static final long TOLD_NANOS = 60_000_000;
 
   private final AtomicLong lastNanos = new AtomicLong(System.nanoTime());
   private final AtomicLong longestNanos = new AtomicLong();
 
-  /** One came then, on the clock of System.nanoTime. */
+  /** Records an acknowledgement at the given {@link System#nanoTime}. */
   public void acknowledged(long nowNanos) {
     long gap = nowNanos - lastNanos.getAndAccumulate(nowNanos, Math::max);
     longestNanos.accumulateAndGet(gap, Math::max);
@@ -21,7 +21,10 @@ public final class Gaps {
     }
   }
 
-  /** The longest since this was asked last; one that is open counts now, and again when it ends. */
+  /**
+   * Returns the longest gap since the previous call. An ongoing gap counts now and again when it
+   * ends.
+   */
   public Duration take() {
     long open = System.nanoTime() - lastNanos.get();
     return Duration.ofNanos(Math.max(longestNanos.getAndSet(0), open));

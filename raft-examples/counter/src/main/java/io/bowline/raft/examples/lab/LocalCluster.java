@@ -16,14 +16,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes {@code n1} to {@code nN} on this machine, each in a process of its own. Data and logs lie
- * under one directory, which outlives the cluster.
+ * Runs nodes {@code n1} to {@code nN} as child processes on this machine. Methods identify a node
+ * by its zero-based number. Data and logs are stored under one directory, which is kept after the
+ * cluster closes.
  */
 public final class LocalCluster implements AutoCloseable {
-  /** The command line that starts a node. */
+  /** Builds the command line that starts a node. */
   @FunctionalInterface
   public interface Launcher {
-    /** Of node {@code number}, counted from 0. */
+    /** Returns the command line for the node with this zero-based number. */
     List<String> command(LocalCluster cluster, int number);
   }
 
@@ -35,12 +36,12 @@ public final class LocalCluster implements AutoCloseable {
   private final Launcher launcher;
   private final @Nullable NodeProcess[] processes;
 
-  /** Nothing is started yet; what is in the directory stays. */
+  /** Creates a cluster on free loopback ports. Starts no node and keeps any existing data. */
   public LocalCluster(Path directory, int size, Launcher launcher) {
     this(directory, Ports.free(size).stream().map(port -> "127.0.0.1:" + port).toList(), launcher);
   }
 
-  /** The same at given addresses. */
+  /** Creates a cluster with the given addresses. Starts no node and keeps any existing data. */
   public LocalCluster(Path directory, List<String> addresses, Launcher launcher) {
     this.directory = directory.toAbsolutePath();
     this.addresses = List.copyOf(addresses);
@@ -48,12 +49,12 @@ public final class LocalCluster implements AutoCloseable {
     this.processes = new @Nullable NodeProcess[addresses.size()];
   }
 
-  /** A JVM like this one, on its class path. */
+  /** Builds a command line that runs a main class with this JVM's executable and class path. */
   public static List<String> java(List<String> flags, String mainClass, List<String> arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
     command.addAll(flags);
-    command.add("--enable-native-access=ALL-UNNAMED"); // netty's; JDK 24 and later warn without
+    command.add("--enable-native-access=ALL-UNNAMED"); // avoids a Netty warning on JDK 24+
     command.add("-cp");
     command.add(System.getProperty("java.class.path", ""));
     command.add(mainClass);
@@ -61,7 +62,7 @@ public final class LocalCluster implements AutoCloseable {
     return command;
   }
 
-  /** Removes a directory of an earlier run and all in it. */
+  /** Deletes a directory recursively, if it exists. */
   public static void wipe(Path directory) throws IOException {
     if (Files.exists(directory)) {
       try (Stream<Path> all = Files.walk(directory)) {
@@ -72,39 +73,39 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /** How many nodes it has, running or not. */
+  /** Returns the number of nodes, including stopped ones. */
   public int size() {
     return processes.length;
   }
 
-  /** A node's name. */
+  /** Returns the node's ID: {@code n1} for number 0. */
   public String name(int number) {
     return "n" + (number + 1);
   }
 
-  /** Where all of them listen. */
+  /** Returns the listen addresses, indexed by node number. */
   public List<String> addresses() {
     return addresses;
   }
 
-  /** Where a node keeps its files. */
+  /** Returns the node's data directory. */
   public Path data(int number) {
     return directory.resolve(name(number));
   }
 
-  /** What a node wrote to stderr, over all its starts. */
+  /** Returns the file that collects the node's stderr across restarts. */
   public Path log(int number) {
     return directory.resolve(name(number) + ".log");
   }
 
-  /** Starts all. */
+  /** Starts every node, without waiting for it to be ready. */
   public void startAll() throws IOException {
     for (int number = 0; number < size(); number++) {
       start(number);
     }
   }
 
-  /** Starts a node that does not run. */
+  /** Starts a node, which must not be running already. */
   public void start(int number) throws IOException {
     Files.createDirectories(directory);
     processes[number] = NodeProcess.start(launcher.command(this, number), log(number));
@@ -115,7 +116,7 @@ public final class LocalCluster implements AutoCloseable {
     return processes[number] != null;
   }
 
-  /** A node's process, of its last start. */
+  /** Returns the node's most recently started process. */
   public NodeProcess process(int number) {
     NodeProcess process = processes[number];
     if (process == null) {
@@ -124,7 +125,7 @@ public final class LocalCluster implements AutoCloseable {
     return process;
   }
 
-  /** Kills all with SIGKILL, as close to one instant as it goes. */
+  /** Kills all nodes in parallel with SIGKILL. */
   public void killAll() {
     List<NodeProcess> alive = new ArrayList<>();
     for (int number = 0; number < size(); number++) {
@@ -133,14 +134,14 @@ public final class LocalCluster implements AutoCloseable {
     alive.parallelStream().forEach(NodeProcess::kill);
   }
 
-  /** What a node says of itself; empty if it does not answer. */
+  /** Returns the node's status, or empty if it does not respond within two seconds. */
   public Optional<Report> report(int number) {
     return wasStarted(number)
         ? process(number).ask("status", PATIENCE).map(Report::parse)
         : Optional.empty();
   }
 
-  /** The node that leads in the highest term among those that answer. */
+  /** Returns the responding leader with the highest term, if any. */
   public OptionalInt leader() {
     int best = -1;
     long bestTerm = -1;
@@ -155,9 +156,9 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /**
-   * Waits for a leader.
+   * Waits for a leader and returns its number.
    *
-   * @throws IllegalStateException if a node died or none leads in time; it names the logs
+   * @throws IllegalStateException if a node exits unexpectedly or the timeout expires
    */
   public int awaitLeader(Duration patience) {
     long deadline = System.nanoTime() + patience.toNanos();
@@ -165,7 +166,8 @@ public final class LocalCluster implements AutoCloseable {
       for (int number = 0; number < size(); number++) {
         NodeProcess process = processes[number];
         if (process != null && !process.isAlive() && !process.wasKilled()) {
-          throw new IllegalStateException(name(number) + " died: see " + log(number));
+          throw new IllegalStateException(
+              name(number) + " exited unexpectedly: see " + log(number));
         }
       }
       OptionalInt leader = leader();
@@ -177,7 +179,7 @@ public final class LocalCluster implements AutoCloseable {
     throw new IllegalStateException("no leader within " + patience + ": see " + log(0));
   }
 
-  /** Waits until a node accepts connections; the instant, on the clock of System.nanoTime. */
+  /** Waits until the node accepts connections and returns {@link System#nanoTime} at that point. */
   public long awaitListening(int number, Duration patience) {
     long deadline = System.nanoTime() + patience.toNanos();
     String address = addresses.get(number);
@@ -189,13 +191,13 @@ public final class LocalCluster implements AutoCloseable {
         socket.connect(new InetSocketAddress(host, port), 200);
         return System.nanoTime();
       } catch (IOException e) {
-        LockSupport.parkNanos(POLL_NANOS); // not yet
+        LockSupport.parkNanos(POLL_NANOS); // not listening yet
       }
     }
-    throw new IllegalStateException(name(number) + " does not listen: see " + log(number));
+    throw new IllegalStateException(name(number) + " is not listening: see " + log(number));
   }
 
-  /** Ends all in good order; data and logs stay. */
+  /** Shuts down all nodes gracefully, keeping their data and logs. */
   @Override
   public void close() {
     Stream.of(processes).filter(process -> process != null).toList().parallelStream()

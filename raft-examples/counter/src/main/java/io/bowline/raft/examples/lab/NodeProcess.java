@@ -15,9 +15,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A child process that serves one node. It ends when its stdin closes, so it never outlives this
- * one; a line on its stdin is a question that it answers with a line on its stdout ({@link
- * ParentLink}); stderr goes to a log file.
+ * A child process that runs one node.
+ *
+ * <p>The parent writes one request per line to the child's stdin and reads a one-line reply from
+ * its stdout (see {@link ParentLink}). The child exits when its stdin closes, so it does not
+ * outlive the parent.
  */
 public final class NodeProcess implements AutoCloseable {
   private static final long CLOSE_SECONDS = 10;
@@ -33,7 +35,7 @@ public final class NodeProcess implements AutoCloseable {
     reader.start();
   }
 
-  /** Starts it; what it says on stderr is appended to the log. */
+  /** Starts the process, appending its stderr to {@code log}. */
   public static NodeProcess start(List<String> command, Path log) throws IOException {
     Path directory = log.toAbsolutePath().getParent();
     if (directory != null) {
@@ -45,12 +47,12 @@ public final class NodeProcess implements AutoCloseable {
             .start());
   }
 
-  /** Its process id. */
+  /** Returns the process ID. */
   public long pid() {
     return process.pid();
   }
 
-  /** Whether it still runs (a paused one does). */
+  /** Returns whether the process is alive. A paused process counts as alive. */
   public boolean isAlive() {
     return process.isAlive();
   }
@@ -60,46 +62,46 @@ public final class NodeProcess implements AutoCloseable {
     return killed;
   }
 
-  /** Asks one question; empty if it is dead or silent for so long. */
+  /** Sends a request line and returns the reply, or empty if the process is dead or times out. */
   public synchronized Optional<String> ask(String question, Duration patience) {
-    answers.clear(); // late answers to a question that was given up
+    answers.clear(); // discard late replies to requests that timed out
     try {
       OutputStream stdin = process.getOutputStream();
       stdin.write((question + "\n").getBytes(StandardCharsets.UTF_8));
       stdin.flush();
       return Optional.ofNullable(answers.poll(patience.toNanos(), TimeUnit.NANOSECONDS));
     } catch (IOException e) {
-      return Optional.empty(); // it died: there is nobody to answer
+      return Optional.empty(); // the process has exited
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Optional.empty();
     }
   }
 
-  /** SIGKILL; returns when it is gone. */
+  /** Sends SIGKILL and waits up to ten seconds for the process to exit. */
   public void kill() {
     killed = true;
     process.destroyForcibly();
     awaitExit(CLOSE_SECONDS);
   }
 
-  /** SIGTERM; returns at once, and its stdin stays open. */
+  /** Sends SIGTERM without waiting. The child's stdin stays open. */
   public void terminate() {
     killed = true;
     process.toHandle().destroy();
   }
 
-  /** SIGSTOP: it keeps its connections and does nothing. */
+  /** Freezes the process with SIGSTOP. Its connections stay open. */
   public void pause() {
     signal("STOP");
   }
 
-  /** SIGCONT. */
+  /** Resumes a paused process with SIGCONT. */
   public void resume() {
     signal("CONT");
   }
 
-  /** Waits for its end; whether it came. */
+  /** Waits for the process to exit and returns whether it did so in time. */
   public boolean awaitExit(long seconds) {
     try {
       return process.waitFor(seconds, TimeUnit.SECONDS);
@@ -109,13 +111,13 @@ public final class NodeProcess implements AutoCloseable {
     }
   }
 
-  /** Closes its stdin, which ends it in good order; kills it if it takes too long. */
+  /** Requests a graceful shutdown by closing stdin, and kills the process after ten seconds. */
   @Override
   public void close() {
     try {
       process.getOutputStream().close();
     } catch (IOException e) {
-      process.destroyForcibly(); // its pipe is broken: it is gone, or as good as gone
+      process.destroyForcibly(); // broken pipe: the process has exited or is exiting
     }
     if (!awaitExit(CLOSE_SECONDS)) {
       kill();
@@ -126,17 +128,17 @@ public final class NodeProcess implements AutoCloseable {
     try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {
       out.lines().forEach(answers::add);
     } catch (IOException | UncheckedIOException e) {
-      answers.clear(); // its end: questions get no answer from now on
+      answers.clear(); // the process has exited, so no more replies will arrive
     }
   }
 
-  /** Gives all of its threads that niceness; only root may lower it again. */
+  /** Sets the nice value of all the process's threads. Only root can lower it again. */
   public void nice(int value) {
-    String threads = "$(ls /proc/" + pid() + "/task)"; // one may end meanwhile
+    String threads = "$(ls /proc/" + pid() + "/task)"; // threads may exit, so ignore errors
     run("sh", "-c", "renice " + value + " -p " + threads + " >/dev/null 2>&1; true");
   }
 
-  /** Keeps all threads of a process on those processors, such as {@code 0} or {@code 0-1}. */
+  /** Pins all threads of a process to a CPU list such as {@code 0} or {@code 0-1}. */
   public static void pin(long pid, String processors) {
     run(
         "sh",

@@ -4,16 +4,17 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/** Changes the members of a cluster as a person would: at whoever leads, until it is answered. */
+/** Runs membership commands on the current leader's admin console, retrying across elections. */
 public final class Operator {
   private static final long PAUSE_NANOS = 20_000_000;
 
   private Operator() {}
 
   /**
-   * Says that line to the leader's process; its answer, which begins with {@code done}.
+   * Runs a console command and returns the reply, which starts with {@code done}.
    *
-   * @throws IOException with the answer, if it is refused for good or not done in time
+   * @throws IOException if the command is rejected permanently or times out; the message includes
+   *     the last reply
    */
   public static String wish(LocalCluster cluster, String line, Duration patience)
       throws IOException {

@@ -4,7 +4,10 @@ import io.bowline.raft.client.ClientTransport;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** Lets clients make calls at a rate that does not care for answers: an open load. */
+/**
+ * Drives an open-loop workload: a background thread issues calls at a fixed rate without waiting
+ * for replies.
+ */
 public final class Pace implements AutoCloseable {
   private static final long TICK_NANOS = 4_000_000;
 
@@ -14,28 +17,28 @@ public final class Pace implements AutoCloseable {
   private volatile int perSecond;
   private volatile boolean stopped;
 
-  /** Its clients reach the nodes by that. */
+  /** Creates a driver that sends batched requests through the given transport. */
   public Pace(ClientTransport real) {
     transport = new Bursts(real);
   }
 
-  /** What its clients are to be opened with. */
+  /** Returns the batching transport that the driven clients must use. */
   public ClientTransport transport() {
     return transport;
   }
 
-  /** Begins, at a rate of none; each of these makes one call of one client, and does not wait. */
+  /** Starts at rate zero. Each runnable must submit one call for one client without blocking. */
   public void start(List<? extends Runnable> oneCallEach) {
     callers = List.copyOf(oneCallEach);
     thread.start();
   }
 
-  /** So many calls a second from now on, of all clients together. */
+  /** Sets the total number of calls per second across all clients. */
   public void rate(int value) {
     perSecond = value;
   }
 
-  /** In each tick one client sends all that has become due, in one message. */
+  /** On each tick, the next client in round-robin order sends all due calls in one message. */
   private void run() {
     long before = System.nanoTime();
     double due = 0;
@@ -56,7 +59,7 @@ public final class Pace implements AutoCloseable {
     }
   }
 
-  /** Returns when the last call is made. */
+  /** Stops issuing calls and waits for the driver thread to exit. */
   @Override
   public void close() {
     stopped = true;

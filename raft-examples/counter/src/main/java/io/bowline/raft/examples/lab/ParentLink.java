@@ -11,7 +11,7 @@ import java.util.function.UnaryOperator;
 public final class ParentLink {
   private ParentLink() {}
 
-  /** Answers each line on stdin with one on stdout; returns when the parent closed it or died. */
+  /** Replies on stdout to each line on stdin, until the parent closes the pipe or exits. */
   public static void serve(UnaryOperator<String> answers) throws IOException {
     PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     BufferedReader in =

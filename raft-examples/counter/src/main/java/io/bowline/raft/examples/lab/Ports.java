@@ -8,15 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Free ports on loopback for servers that must know each other before they start. */
+/** Finds free loopback ports for servers that need each other's addresses before they start. */
 public final class Ports {
-  // below Linux's range for outgoing connections: a port stays free while its server is down
+  // Below Linux's ephemeral range, so no outgoing connection takes a stopped server's port.
   private static final int LOWEST = 20_000;
   private static final int COUNT = 12_000;
 
   private Ports() {}
 
-  /** So many different ports on which nobody listens now. */
+  /** Returns {@code count} distinct ports that are currently free. They are not reserved. */
   public static List<Integer> free(int count) {
     List<Integer> ports = new ArrayList<>();
     while (ports.size() < count) {

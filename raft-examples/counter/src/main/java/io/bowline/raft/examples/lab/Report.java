@@ -4,14 +4,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The status of a child process: {@code name=value} pairs in one line. */
+/** Parsed {@code name=value} pairs: the status line or the arguments of a child process. */
 public record Report(Map<String, String> values) {
-  /** Reads such a line. */
+  /** Parses a line of space-separated pairs. */
   public static Report parse(String line) {
     return of(List.of(line.trim().split(" ", -1)));
   }
 
-  /** Reads the pairs one by one: their values may hold blanks. */
+  /** Parses one pair per list element. Values may contain spaces. */
   public static Report of(List<String> pairs) {
     Map<String, String> values = new LinkedHashMap<>();
     for (String pair : pairs) {
@@ -23,17 +23,17 @@ public record Report(Map<String, String> values) {
     return new Report(values);
   }
 
-  /** That value; empty if the child did not name it. */
+  /** Returns the named value, or an empty string if it is absent. */
   public String text(String name) {
     return values.getOrDefault(name, "");
   }
 
-  /** That value as a number; 0 if the child did not name it. */
+  /** Returns the named value as a number, or 0 if it is absent. */
   public long number(String name) {
     return Long.parseLong(values.getOrDefault(name, "0"));
   }
 
-  /** Whether the node believes that it leads. */
+  /** Returns whether the node reports itself as leader. */
   public boolean leads() {
     return text("role").equals("LEADER");
   }

@@ -1,7 +1,7 @@
 /**
- * Clusters of real processes on one machine, for the demo, the bench and the process tests: child
- * JVMs that end with their parent, addresses, signals. And a load for them. Uses the JDK and the
- * client's transport only. Begin with {@code LocalCluster}.
+ * A harness that runs multi-process clusters on one machine for the demos, benchmarks and system
+ * tests. It manages child JVMs, ports, signals, test certificates and load generation. The entry
+ * point is {@code LocalCluster}.
  */
 @NullMarked
 package io.bowline.raft.examples.lab;

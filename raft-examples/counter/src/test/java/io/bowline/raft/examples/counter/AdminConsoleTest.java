@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each line that an operator types reaches the wish that it names. */
+/** Tests that each console command runs the corresponding admin operation. */
 class AdminConsoleTest {
   @TempDir Path directory;
   private RaftHost first;
@@ -103,8 +103,8 @@ class AdminConsoleTest {
 
   @Test
   void whatIsNotUnderstoodIsSaidSo() {
-    assertThat(type("add n2")).isEqualTo("not understood: 'add n2' is no wish; try help");
-    assertThat(type("set colour 3")).contains("not understood: there is no setting colour");
-    assertThat(type("remove n1 --quickly")).contains("there is no option --quickly");
+    assertThat(type("add n2")).isEqualTo("error: invalid command 'add n2'; type help for usage");
+    assertThat(type("set colour 3")).contains("error: unknown setting colour");
+    assertThat(type("remove n1 --quickly")).contains("unknown option --quickly");
   }
 }

@@ -10,17 +10,17 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** Counters that are wrong on purpose: what no check sees fail, no check is worth. */
+/** A counter state machine with deliberate bugs, used to prove that the checks can fail. */
 final class BrokenCounters implements StateMachine<Command, List<Count>> {
-  /** What is wrong with them. */
+  /** The bug to inject. */
   enum Bug {
-    /** Now and then an increment is acknowledged and forgotten. */
+    /** Every seventh increment is acknowledged but not stored. */
     LOSES,
-    /** Now and then an increment counts twice. */
+    /** Every seventh increment is applied twice. */
     DOUBLES,
-    /** One replica notes something that the others do not. */
+    /** Some replicas store a counter that the others lack. */
     DIFFERS,
-    /** Reads are answered from a copy that is renewed now and then. */
+    /** Reads use a stale copy that is refreshed only periodically. */
     READS_A_COPY,
     /** Two increments get the same answer. */
     ANSWERS_TWICE
@@ -39,7 +39,7 @@ final class BrokenCounters implements StateMachine<Command, List<Count>> {
     this.number = number;
   }
 
-  /** A cluster's. */
+  /** Returns a state machine factory for one cluster. */
   static Supplier<StateMachine<Command, List<Count>>> with(Bug bug) {
     AtomicInteger made = new AtomicInteger();
     return () -> new BrokenCounters(bug, made.incrementAndGet());

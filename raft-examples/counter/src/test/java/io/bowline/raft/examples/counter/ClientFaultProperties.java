@@ -7,12 +7,12 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Provide;
 
-/** Counters whose clients do not live to hear the answer, alone and with their leader. */
+/** Counter properties that hold when clients crash before receiving a reply and nodes restart. */
 class ClientFaultProperties {
   private final FaultArbitraries faults =
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
-  /** With what ships, unless a test puts something wrong in its place. */
+  /** Uses the real state machine, unless {@link PropertiesSeeTest} substitutes a buggy one. */
   CounterRun run = new CounterRun(Counters::new);
 
   @FaultProperty

@@ -19,19 +19,19 @@ import java.util.TreeMap;
 final class CounterChecks {
   private CounterChecks() {}
 
-  /** What was acknowledged stands on every replica. */
+  /** Asserts that every replica includes all acknowledged increments. */
   static void noneIsLost(RunEnd<Command, List<Count>> end) {
     Map<String, Long> acknowledged = sums(end.acknowledged());
     for (Map<String, Long> replica : replicas(end)) {
       acknowledged.forEach(
           (name, sum) ->
               assertThat(replica.getOrDefault(name, 0L))
-                  .as("%s, of which %d were acknowledged", name, sum)
+                  .as("counter %s, with %d acknowledged increments", name, sum)
                   .isGreaterThanOrEqualTo(sum));
     }
   }
 
-  /** Nothing counts more often than it was asked for, however often it was sent. */
+  /** Asserts that no counter exceeds the sum of its submitted increments, despite retries. */
   static void noneIsDoubled(RunEnd<Command, List<Count>> end) {
     Map<String, Long> asked = sums(end.acknowledged());
     sums(end.unknown()).forEach((name, sum) -> asked.merge(name, sum, Long::sum));
@@ -39,29 +39,33 @@ final class CounterChecks {
       replica.forEach(
           (name, sum) ->
               assertThat(sum)
-                  .as("%s, of which %d were asked for", name, asked.getOrDefault(name, 0L))
+                  .as(
+                      "counter %s, with %d submitted increments",
+                      name, asked.getOrDefault(name, 0L))
                   .isLessThanOrEqualTo(asked.getOrDefault(name, 0L)));
     }
   }
 
-  /** What was refused never counts. */
+  /** Asserts that no refused increment was applied. */
   static void noRefusedOneCounts(RunEnd<Command, List<Count>> end) {
     for (Map<String, Long> replica : replicas(end)) {
       for (Command refused : end.refused()) {
         if (!refused.name().equals("visits")) {
-          assertThat(replica).as("was refused").doesNotContainKey(refused.name());
+          assertThat(replica)
+              .as("counters must not include a refused increment")
+              .doesNotContainKey(refused.name());
         }
       }
     }
   }
 
-  /** All replicas hold the same. */
+  /** Asserts that all replicas have the same counters. */
   static void replicasAgree(RunEnd<Command, List<Count>> end) {
     List<Map<String, Long>> replicas = replicas(end);
     assertThat(replicas).allSatisfy(replica -> assertThat(replica).isEqualTo(replicas.get(0)));
   }
 
-  /** A read that begins after an answer, on any node, sees no less than that answer. */
+  /** Asserts that no call returns less than a call that completed before it started. */
   static void noReadGoesBack(RunEnd<Command, List<Count>> end) {
     List<ClientCall<Command, List<Count>>> answers = visits(end);
     for (ClientCall<Command, List<Count>> read : answers) {
@@ -75,7 +79,7 @@ final class CounterChecks {
     }
   }
 
-  /** The answers to increments grow along the log, and no two of them are equal. */
+  /** Asserts that the replies to increments strictly increase in log order. */
   static void answersCountUp(RunEnd<Command, List<Count>> end) {
     List<Long> values =
         visits(end).stream()
@@ -86,7 +90,7 @@ final class CounterChecks {
     assertThat(values).isSorted().doesNotHaveDuplicates();
   }
 
-  /** A node that is cut off from all others acknowledges nothing meanwhile. */
+  /** Asserts that a node acknowledges no call while it is isolated. */
   static void nothingIsAcknowledgedWhereItIsCutOff(RunEnd<Command, List<Count>> end) {
     for (Strike cut : cuts(end)) {
       assertThat(asked(end, cut))
@@ -96,7 +100,9 @@ final class CounterChecks {
     }
   }
 
-  /** Else the check before says nothing. */
+  /**
+   * Returns whether any call was made on an isolated node; if not, the isolation check is vacuous.
+   */
   static boolean someoneAsksWhereItIsCutOff(RunEnd<Command, List<Count>> end) {
     return cuts(end).stream().anyMatch(cut -> !asked(end, cut).isEmpty());
   }
@@ -107,7 +113,7 @@ final class CounterChecks {
         .toList();
   }
 
-  /** The calls that its own process makes at a node that is cut off. */
+  /** Returns the local calls made on a node while it was isolated. */
   private static List<ClientCall<Command, List<Count>>> asked(
       RunEnd<Command, List<Count>> end, Strike cut) {
     String node = ((NetworkFault.Isolate) cut.fault()).node().value();
@@ -122,16 +128,16 @@ final class CounterChecks {
     return strike.atNanos() + strike.lengthNanos();
   }
 
-  /** A cut that would last longer is healed at the end of the run. */
+  /** Returns when the isolation ends, which is no later than the end of the run. */
   private static long healed(Strike cut) {
     return Math.min(over(cut), CounterRun.LENGTH.toNanos());
   }
 
-  /** Behind the last fault somebody adds one and is told so. */
+  /** Asserts that an increment submitted after the last fault ended was acknowledged. */
   static void itServesAgain(RunEnd<Command, List<Count>> end) {
     long over = end.faults().strikes().stream().mapToLong(CounterChecks::over).max().orElse(0);
     assertThat(end.calls())
-        .as("acknowledged behind %.3f s", over / 1e9)
+        .as("acknowledged after %.3f s", over / 1e9)
         .anyMatch(call -> call.isAcknowledgedCommand() && call.askedNanos() > over);
   }
 

@@ -14,12 +14,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Three nodes with the counters that ship, two clients, and these faults. Half of what is asked
- * adds one to {@code visits}, where all meet; the other half has a ticket of its own, so that one
- * sees of each whether it counted.
+ * Simulates three counter nodes and two clients under a fault schedule. Half of the increments go
+ * to the shared counter {@code visits}. Each of the others uses a unique counter, so that a check
+ * can determine whether that particular increment was applied.
  */
 final class CounterRun {
-  /** Then whatever is still wrong is healed. */
+  /** Simulated time after which all remaining faults are healed. */
   static final Duration LENGTH = Duration.ofSeconds(12);
 
   static final int NODES = 3;
@@ -27,12 +27,12 @@ final class CounterRun {
 
   private final Supplier<StateMachine<Command, List<Count>>> machine;
 
-  /** With those counters: what ships, or something that should be seen to be wrong. */
+  /** Takes a factory for the state machine, either the real one or a deliberately buggy one. */
   CounterRun(Supplier<StateMachine<Command, List<Count>>> machine) {
     this.machine = machine;
   }
 
-  /** Fails if that does not hold at the end, or if a check of the testkit sees anything. */
+  /** Runs the simulation. Fails if {@code atEnd} or one of the test kit's own checks fails. */
   void check(long seed, FaultSchedule faults, Consumer<RunEnd<Command, List<Count>>> atEnd) {
     RunPlan plan =
         RunPlan.of(seed)

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Three stories about counters: their leader is cut off, the power fails, a leader dies. */
+/** Scripted fault scenarios: an isolated leader, a power failure and a leader crash. */
 class CounterStoriesTest {
   private static final Command ONE_VISIT = new Command("visits", 1);
   private static final Command VISITS = new Command("visits", 0);
@@ -43,7 +43,7 @@ class CounterStoriesTest {
   void noVisitIsLostWhenThePowerFailsEverywhere() {
     counters.write(ONE_VISIT);
 
-    cluster.strike(new NodeFault.PowerCutOfAll(0)); // nothing survives that was not synced
+    cluster.strike(new NodeFault.PowerCutOfAll(0)); // all unsynced writes are lost
     cluster.heal();
 
     assertThat(counters.read(VISITS)).isEqualTo(visits(1));
@@ -54,9 +54,9 @@ class CounterStoriesTest {
     cluster.settle();
 
     var call = counters.submit(ONE_VISIT);
-    cluster.letPass(Duration.ofMillis(2)); // it is under way
+    cluster.letPass(Duration.ofMillis(2)); // the command is now in flight
     cluster.crash(cluster.leader());
-    cluster.settle(); // the client asks the next leader by itself
+    cluster.settle(); // the client retries on the new leader
 
     assertThat(call.join()).isInstanceOf(Outcome.Committed.class);
     assertThat(counters.read(VISITS)).isEqualTo(visits(1));

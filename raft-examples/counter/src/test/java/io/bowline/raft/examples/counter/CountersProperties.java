@@ -21,7 +21,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.domains.Domain;
 import net.jqwik.api.domains.DomainContext;
 
-/** Any faults, and any increments in any order: a failure ends with the fewest of both. */
+/** Generates random faults and increments. On failure, jqwik shrinks both. */
 @Pictured
 @Domain(RaftDomain.class)
 @Domain(DomainContext.Global.class)

@@ -7,7 +7,7 @@ import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 import java.util.List;
 
-/** The code that ships, on machines that crash, with a bad network and failing disks. */
+/** Runs the counter state machine under simulated crashes, network faults and disk faults. */
 class CountersSimTest {
   @SimTest(seeds = 10)
   void eachAnswerIsTheSumOfAllThatWasAddedBefore(SimCluster cluster) {

@@ -9,8 +9,8 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.Property;
 
 /**
- * A property over a simulated cluster: a run each try, so few of them, and the same ones in each
- * build, so that what it covers is a fact. Without the seed there are other ones each time.
+ * Marks a property that runs a simulated cluster. Each try is a full simulation, so there are few
+ * tries. The fixed seed makes coverage reproducible; remove it to explore new schedules.
  */
 @Property(tries = 8, seed = "2026", edgeCases = EdgeCasesMode.NONE)
 @Pictured

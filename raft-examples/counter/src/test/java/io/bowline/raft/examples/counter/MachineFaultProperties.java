@@ -8,12 +8,12 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Provide;
 
-/** Counters whose machines fail: processes, power, disks and clocks. */
+/** Counter properties that hold under process, power, disk and clock faults. */
 class MachineFaultProperties {
   private final FaultArbitraries faults =
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
-  /** With what ships, unless a test puts something wrong in its place. */
+  /** Uses the real state machine, unless {@link PropertiesSeeTest} substitutes a buggy one. */
   CounterRun run = new CounterRun(Counters::new);
 
   @FaultProperty
@@ -77,7 +77,7 @@ class MachineFaultProperties {
   @Provide
   Arbitrary<FaultSchedule> slowDisks() {
     return RaftArbitraries.schedules(faults.slowDisks(), faults.fullDisks())
-        .within(Duration.ofSeconds(6)); // the last one is over before the run is
+        .within(Duration.ofSeconds(6)); // so that the last fault ends before the run does
   }
 
   @Provide

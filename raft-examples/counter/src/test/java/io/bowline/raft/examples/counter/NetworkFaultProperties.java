@@ -12,13 +12,13 @@ import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
 import net.jqwik.api.statistics.StatisticsReport.StatisticsReportMode;
 
-/** Counters between which the network fails. */
+/** Counter properties that hold under network faults. */
 @Tag("slow")
 class NetworkFaultProperties {
   private final FaultArbitraries faults =
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
-  /** With what ships, unless a test puts something wrong in its place. */
+  /** Uses the real state machine, unless {@link PropertiesSeeTest} substitutes a buggy one. */
   CounterRun run = new CounterRun(Counters::new);
 
   @FaultProperty

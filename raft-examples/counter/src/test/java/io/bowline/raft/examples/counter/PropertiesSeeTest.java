@@ -18,13 +18,13 @@ import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Each property sees what it is there for: first in counters that are wrong. */
+/** Tests that each counter property fails on the bug that it is meant to detect. */
 @Tag("slow")
 class PropertiesSeeTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long SEED = 1;
 
-  /** Some of what the properties draw. */
+  /** A sample of the faults that the properties generate. */
   private static final FaultSchedule FAULTS =
       FaultSchedule.parse(
           """
@@ -87,7 +87,7 @@ class PropertiesSeeTest {
     CounterRun run = new CounterRun(Counters::new);
 
     assertThatThrownBy(() -> machines(run).itServesAgainWhenItsDisksDo(endless, SEED))
-        .hasMessageContaining("acknowledged behind 3601.000 s");
+        .hasMessageContaining("acknowledged after 3601.000 s");
   }
 
   @Test
@@ -119,7 +119,7 @@ class PropertiesSeeTest {
     return properties;
   }
 
-  // What only a broken node could do: ends of runs that never were.
+  // Only a bug in Raft itself could cause the following violations, so the results are synthetic.
 
   private static RunEnd<Command, List<Count>> end(
       long asked, long ended, Ending ending, Counters counters) {
@@ -167,7 +167,7 @@ class PropertiesSeeTest {
         end(6 * SECOND, 7 * SECOND, Ending.ACKNOWLEDGED, counters);
 
     assertThatThrownBy(() -> CounterChecks.itServesAgain(before))
-        .hasMessageContaining("acknowledged behind 5.000 s");
+        .hasMessageContaining("acknowledged after 5.000 s");
     assertThatCode(() -> CounterChecks.itServesAgain(behind)).doesNotThrowAnyException();
   }
 }

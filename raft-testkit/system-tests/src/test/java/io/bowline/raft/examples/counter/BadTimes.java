@@ -4,13 +4,13 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 
-/** The length of the bad times in the long tests: {@code -Dbowline.bad.seconds}. */
+/** Controls how long faults last in the long tests: {@code -Dbowline.bad.seconds}, default 30. */
 final class BadTimes {
   private static final Duration SPAN = Duration.ofSeconds(Long.getLong("bowline.bad.seconds", 30));
 
   private BadTimes() {}
 
-  /** Lets one pass. */
+  /** Blocks for the configured fault duration. */
   static void pass() {
     pass(SPAN);
   }
@@ -19,7 +19,7 @@ final class BadTimes {
     await().pollDelay(span).atMost(span.plusSeconds(10)).until(() -> true);
   }
 
-  /** So many times what is usual, where that was lengthened. */
+  /** Scales a default number of rounds up in proportion to the configured fault duration. */
   static int rounds(int usual) {
     return (int) (usual * Math.max(1, SPAN.toSeconds() / 30));
   }

@@ -18,25 +18,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * All that an operator does to a group, one after the other, to real processes under an open load
- * whose clients know the first three addresses only. Prints a table. It needs a machine that does
- * nothing else; {@code -Dbowline.rate} is the writes a second.
+ * Performs a series of membership changes on real processes under open-loop load, and prints the
+ * longest gap between acknowledgements for each. Clients are given only the three initial
+ * addresses.
+ *
+ * <p>Needs an otherwise idle machine. {@code -Dbowline.rate} sets the writes per second.
  */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ChangesUnderLoadTest {
-  /** A quarter of what the bench reaches with 32 B x 64 (docs/performance.md). */
+  /** Defaults to a quarter of the benchmark's throughput with 32-byte commands and 64 in flight. */
   private static final int RATE = Integer.getInteger("bowline.rate", 30_000);
 
   private static final Duration LEADER_STAYS = Duration.ofMillis(100);
   private static final Duration LEADER_GOES = ChaosCluster.ELECTION_TIMEOUT.multipliedBy(2);
 
-  /** What an operation leaves behind belongs to its gap. */
+  /** How long measurement continues after an operation, to include its delayed effects. */
   private static final Duration AFTERMATH = Duration.ofSeconds(3);
 
   /**
-   * No second compiler, which would take both processors for a minute. No full collection, and no
-   * first touch of memory within one: in a virtual machine that takes 50 ms a megabyte.
+   * JVM flags that keep pauses out of the measurement. C2 is disabled because it would occupy two
+   * cores for a minute. The heap is sized to avoid full GCs, and pre-touched because first-touch
+   * page faults can cost 50 ms per megabyte in a VM.
    */
   private static final List<String> FLAGS =
       List.of(
@@ -94,10 +97,10 @@ class ChangesUnderLoadTest {
       cluster.awaitFollowing(node);
       assertThat(cluster.report(node).text("fingerprint")).as(name(node)).isEqualTo(state);
     }
-    assertThat(overBound).as("gaps over their bounds").isEmpty();
+    assertThat(overBound).as("acknowledgement gaps that exceed their limit").isEmpty();
   }
 
-  /** Until the code of clients and founders is compiled. */
+  /** Ramps up the load so that the JIT compiles the hot paths of the clients and initial nodes. */
   private void warmUp() {
     load.connect();
     for (int step = 1; step <= 10; step++) {
@@ -106,26 +109,27 @@ class ChangesUnderLoadTest {
     }
     load.takeGap();
     System.out.println(
-        "| operation | took s | writes/s | longest gap ms | bound ms | while its JVM started ms | failed |");
+        "| operation | duration s | writes/s | longest gap ms | limit ms | gap "
+            + "during JVM start ms | failed |");
     System.out.println("|---|---|---|---|---|---|---|");
   }
 
   private void addAFourth() throws IOException {
     int fourth = startNew();
-    measure("a fourth is added", LEADER_STAYS, () -> cluster.wish("add " + cluster.at(fourth)));
+    measure("add a fourth voter", LEADER_STAYS, () -> cluster.wish("add " + cluster.at(fourth)));
     voters.add(fourth);
   }
 
   private void removeTheLeader() throws IOException {
     int leader = cluster.leader();
-    measure("the leader is removed", LEADER_GOES, () -> cluster.wish("remove " + name(leader)));
+    measure("remove the leader", LEADER_GOES, () -> cluster.wish("remove " + name(leader)));
     retire(leader);
   }
 
   private void replaceADeadOne() throws IOException {
     int dead = follower();
     cluster.nodes.process(dead).kill();
-    replace("a dead one is replaced by a new machine", dead);
+    replace("replace a dead voter with a new node", dead);
   }
 
   private void bringBackOneThatLostItsDisk() throws IOException {
@@ -134,7 +138,7 @@ class ChangesUnderLoadTest {
     LocalCluster.wipe(cluster.nodes.data(lost));
     start(lost);
     measure(
-        "one that lost its disk is back under its id",
+        "replace a wiped voter, keeping its ID",
         LEADER_STAYS,
         () -> cluster.wish("replace " + name(lost) + " " + cluster.at(lost)));
   }
@@ -145,7 +149,7 @@ class ChangesUnderLoadTest {
     cluster.giveAnotherAddress(moved);
     start(moved);
     measure(
-        "one moves to another address",
+        "move a voter to another address",
         LEADER_STAYS,
         () -> {
           cluster.wish("move " + cluster.at(moved));
@@ -153,11 +157,14 @@ class ChangesUnderLoadTest {
         });
   }
 
-  /** If it counted, two of four would be no majority. */
+  /**
+   * Adds a learner, then pauses it and one voter. Writes would stall if the learner counted towards
+   * the quorum, because two of four is not a majority.
+   */
   private int addAReadReplica() throws IOException {
     int replica = startNew();
     measure(
-        "a learner is added as a read replica",
+        "add a learner as a read replica",
         LEADER_STAYS,
         () -> {
           cluster.wish("add-learner " + cluster.at(replica));
@@ -166,7 +173,7 @@ class ChangesUnderLoadTest {
     int voter = follower();
     List<NodeProcess> two = List.of(cluster.nodes.process(replica), cluster.nodes.process(voter));
     measure(
-        "the learner and a voter stand still for 0.5 s",
+        "pause the learner and a voter for 0.5 s",
         LEADER_STAYS,
         () -> {
           two.forEach(NodeProcess::pause);
@@ -176,12 +183,12 @@ class ChangesUnderLoadTest {
     return replica;
   }
 
-  /** The leader goes last: the clients have had no reason to look for anybody else. */
+  /** Replaces the leader last, so that no redirect has yet pointed the clients to a new node. */
   private void replaceAllThree() throws IOException {
     int leader = cluster.leader();
     List<Integer> old = voters.stream().sorted(Comparator.comparing(n -> n == leader)).toList();
     for (int node : old) {
-      replace("all three are replaced: " + (node == leader ? "the leader" : "a follower"), node);
+      replace("replace all three voters: " + (node == leader ? "the leader" : "a follower"), node);
     }
   }
 
@@ -213,10 +220,12 @@ class ChangesUnderLoadTest {
   }
 
   /**
-   * A JVM that starts takes processors which elsewhere would be those of another machine. So does
-   * one that catches up: under root it gets only what the others leave, until its change is done.
-   * The voters take a snapshot first: the fourth gets the whole log all the same, later ones need
-   * not.
+   * Starts a node while limiting its effect on the measurement. In production it would have its own
+   * CPUs, so the gap during JVM startup is reported separately and, when running as root, the node
+   * has the lowest priority until its membership change completes.
+   *
+   * <p>The voters take a snapshot first. The fourth node still receives the whole log, but later
+   * nodes may not need to.
    */
   private void start(int node) throws IOException {
     for (int voter : voters) {
@@ -231,7 +240,7 @@ class ChangesUnderLoadTest {
     startGap = Long.toString(load.takeGap().toMillis());
   }
 
-  /** Its gap is of all the time since the operation before it, but for the start of a JVM. */
+  /** Runs a step and prints the longest gap since the previous step, excluding JVM startup. */
   private void measure(String what, Duration bound, Step step) throws IOException {
     long begin = System.nanoTime();
     long before = load.acknowledged();

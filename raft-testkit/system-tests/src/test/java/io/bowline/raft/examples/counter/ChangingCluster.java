@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The counter's own program in processes: three found a group, and further ones join it. */
+/** A cluster of {@link CounterMain} processes: three bootstrap the group and more can join. */
 final class ChangingCluster implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofSeconds(60);
   static final int FOUNDERS = 3;
@@ -24,7 +24,7 @@ final class ChangingCluster implements AutoCloseable {
   private final List<String> flags;
   private final List<String> addresses;
 
-  /** On an empty directory; nothing is started. */
+  /** Wipes the cluster's directory. Starts no node. */
   ChangingCluster(String name, List<String> flags) throws IOException {
     Path directory = Path.of("target", "changing", name);
     LocalCluster.wipe(directory);
@@ -33,7 +33,7 @@ final class ChangingCluster implements AutoCloseable {
     this.addresses = new ArrayList<>(nodes.addresses());
   }
 
-  /** Returns when the founders have a leader. */
+  /** Starts the initial members and waits for a leader. */
   void found() throws IOException {
     for (int founder = 0; founder < FOUNDERS; founder++) {
       nodes.start(founder);
@@ -41,7 +41,10 @@ final class ChangingCluster implements AutoCloseable {
     leader();
   }
 
-  /** A founder's start script says --first for ever; all others know only themselves. */
+  /**
+   * Builds a node's command line. Initial members keep {@code --first} across restarts, as an
+   * unchanged start script would. Later nodes are given only their own address.
+   */
   private List<String> command(int number) {
     List<String> arguments = new ArrayList<>(List.of("serve", "--child", nodes.name(number)));
     boolean joins =
@@ -59,17 +62,17 @@ final class ChangingCluster implements AutoCloseable {
     return nodes.addresses().subList(0, FOUNDERS);
   }
 
-  /** Its id and address, as a wish names them. */
+  /** Returns the node's ID and address in the form that console commands take. */
   String at(int number) {
     return nodes.name(number) + " " + addresses.get(number);
   }
 
-  /** From its next start on it listens elsewhere. */
+  /** Assigns a new address, which takes effect when the node next starts. */
   void giveAnotherAddress(int number) {
     addresses.set(number, "127.0.0.2:" + Ports.free(1).get(0));
   }
 
-  /** Returns when it has opened its group. */
+  /** Starts the node and waits until it has opened its group. */
   void start(int number) throws IOException {
     nodes.start(number);
     report(number);
@@ -87,7 +90,7 @@ final class ChangingCluster implements AutoCloseable {
     return Operator.wish(nodes, line, PATIENCE);
   }
 
-  /** Waits until it has applied what the leader has committed by now. */
+  /** Waits until the node has applied the leader's current commit index. */
   void awaitFollowing(int number) {
     long committed = report(leader()).number("commit");
     await().atMost(PATIENCE).until(() -> report(number).number("applied") >= committed);

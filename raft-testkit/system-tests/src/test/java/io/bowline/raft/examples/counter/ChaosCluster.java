@@ -15,11 +15,11 @@ import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
-/** Three counter nodes in processes of their own, on a network that can be split. */
+/** Three {@link ChaosNode} processes on a network that tests can partition. */
 final class ChaosCluster implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /** The default t of {@code RaftConfig}: what fail-over times are held against. */
+  /** The default election timeout of {@code RaftConfig}. Failover limits are multiples of it. */
   static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
   static final int SIZE = 3;
@@ -35,20 +35,21 @@ final class ChaosCluster implements AutoCloseable {
   final LocalCluster nodes;
   final Network network;
 
-  /** What a node is told beside the usual, or instead of it; asked at each of its starts. */
+  /** Extra or overriding options by node number, evaluated each time a node starts. */
   private final IntFunction<List<String>> options;
 
-  /** The same on loopback. */
+  /** Starts a fresh cluster on loopback, with a proxy on each link. */
   ChaosCluster(String name, String disk) throws IOException {
     this(name, disk, new ProxyNetwork(SIZE));
   }
 
   /**
-   * Starts it on an empty directory.
+   * Starts a fresh cluster and waits for it to converge.
    *
-   * @param name of the directory under target/chaos: the test's
-   * @param disk real, recording or losing
-   * @param network closed with the cluster
+   * @param name the test's directory under {@code target/chaos}
+   * @param disk {@code real}, {@code recording} ({@link RecordingDisk}) or {@code losing} ({@link
+   *     LosingDisk})
+   * @param network the network, which is closed with the cluster
    */
   ChaosCluster(String name, String disk, Network network) throws IOException {
     this(name, disk, network, node -> List.of());
@@ -56,7 +57,10 @@ final class ChaosCluster implements AutoCloseable {
     awaitWhole();
   }
 
-  /** Nobody is started yet: a node is told the options, {@code name=value} or {@code -Dflag}. */
+  /**
+   * Creates a cluster without starting it. Each option is a JVM flag or a {@code name=value} node
+   * argument.
+   */
   ChaosCluster(String name, String disk, Network network, IntFunction<List<String>> options)
       throws IOException {
     Path directory = Path.of("target", "chaos", name);
@@ -94,8 +98,9 @@ final class ChaosCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until any two of the three are a quorum that can lead on: all are named in the membership
-   * (an incarnation that is not named is not counted) and all have applied the same.
+   * Waits until the cluster can tolerate the loss of any node: all have the same term and applied
+   * index, and the membership records every incarnation. A replica does not count towards a quorum
+   * until its incarnation is recorded.
    */
   void awaitWhole() {
     nodes.awaitLeader(PATIENCE);
@@ -114,7 +119,7 @@ final class ChaosCluster implements AutoCloseable {
     return states.size() == 1;
   }
 
-  /** Waits until that node, following, has applied what the leader has; how long it took. */
+  /** Waits until the node is a follower with the leader's applied index. Returns the time taken. */
   Duration awaitFollowing(int node, Duration patience) {
     long begin = System.nanoTime();
     await().atMost(patience).pollInterval(Duration.ofMillis(20)).until(() -> follows(node));
@@ -133,7 +138,7 @@ final class ChaosCluster implements AutoCloseable {
         && its.get().number("applied") == leaders.get().number("applied");
   }
 
-  /** Some node that does not lead; not that one. */
+  /** Returns a follower other than the given node. Pass -1 for any follower. */
   int followerBut(int other) {
     int leader = awaitLeader();
     return IntStream.range(0, SIZE)
@@ -146,7 +151,7 @@ final class ChaosCluster implements AutoCloseable {
     return nodes.awaitLeader(PATIENCE);
   }
 
-  /** Asks a node, or tells it something; what it says of itself. */
+  /** Sends a control command to the node and returns its status. */
   Report ask(int node, String question) {
     return Report.parse(nodes.process(node).ask(question, PATIENCE).orElseThrow());
   }

@@ -33,13 +33,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A counter's node in a process of its own, with something between it and its disk or its peers.
- * Its arguments are {@code name=value}: node, data, nodes, disk, routes, start (first or later),
- * and where it differs from the defaults listen, heartbeat, election (in ms), snapshots (after so
- * many bytes of log), speed (of them, bytes a second) and padding (of them, bytes).
+ * Main class of a counter node whose disk and transport are wrapped for fault injection.
+ *
+ * <p>Arguments have the form {@code name=value}: node, data, nodes, disk, routes and start ({@code
+ * first} or {@code later}). Optional arguments are listen, heartbeat and election (milliseconds),
+ * snapshots (log bytes between snapshots), speed (snapshot bytes per second) and padding (bytes
+ * added to each snapshot).
  */
 final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottable {
-  /** A leader that applies this command dies before it answers, once in a cluster's life. */
+  /** Incrementing this counter crashes the leader between apply and reply, once per cluster. */
   static final String LAST_WORD = "last-word";
 
   private final Counters counters = new Counters();
@@ -117,9 +119,9 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
       case "damage" -> overheard.damage(true);
       case "mend" -> overheard.damage(false);
       case "snapshot" -> {
-        var unused = node.snapshot(); // the status says when it is there
+        var unused = node.snapshot(); // the parent polls the status for completion
       }
-      default -> {} // status
+      default -> {} // any other request only returns the status
     }
     return NodeReports.report(node, counters) + overheard.report();
   }
@@ -133,7 +135,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
         && counters.query(new Command(LAST_WORD, 0)).get(0).value() > 0
         && !Files.exists(diedHere)) {
       Files.createFile(diedHere);
-      Runtime.getRuntime().halt(137); // applied, and no answer has left
+      Runtime.getRuntime().halt(137); // crash after applying, before the reply is sent
     }
   }
 
@@ -164,7 +166,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     };
   }
 
-  /** {@code n1=host:port,n2=host:port}. */
+  /** Parses {@code n1=host:port,n2=host:port}. */
   private static Map<NodeId, String> addresses(String text) {
     Map<NodeId, String> addresses = new TreeMap<>();
     Report.of(List.of(text.split(",", -1)))

@@ -15,29 +15,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * All calls of one test's clients with their answers, for the checker: it knows nothing of nodes,
- * terms and indexes. Safe from any thread.
+ * Records the calls and results that a test's clients observe, for linearizability checking.
+ * Thread-safe.
  */
 final class CounterHistory {
   private final HistoryRecorder<Call, String> recorder = new HistoryRecorder<>();
   private final AtomicInteger clients = new AtomicInteger();
 
-  /** A number for one more client. */
+  /** Allocates a client ID. */
   int client() {
     return clients.incrementAndGet();
   }
 
-  /** Somebody is about to add. */
+  /** Records the start of an increment. Call it before sending the request. */
   Asked adds(int client, String name, long amount) {
     return new Asked(recorder.invoked(client, Call.on(name, "add", Long.toString(amount))));
   }
 
-  /** Somebody is about to read. */
+  /** Records the start of a read. Call it before sending the request. */
   Asked gets(int client, String name) {
     return new Asked(recorder.invoked(client, Call.on(name, "get")));
   }
 
-  /** A call on its way. */
+  /** A call in progress. Its outcome counts as unknown until a result is recorded. */
   record Asked(HistoryRecorder<Call, String>.Asked call) {
     void returned(long value) {
       call.returned(Long.toString(value));
@@ -64,7 +64,7 @@ final class CounterHistory {
     }
   }
 
-  /** Looks for an order that explains every answer; keeps the history where there is none. */
+  /** Asserts that the history is linearizable, and saves it to a file if it is not. */
   void assertLinearizable(String test) {
     List<Operation<Call, String>> history = recorder.history();
     long begin = System.nanoTime();

@@ -14,8 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Two of three come back with empty directories, as after a reboot of a rack whose volumes are not
- * there: nobody founds a second group, nobody forgets what was acknowledged, and all say why.
+ * Restarts two of three nodes with empty data directories, as when volumes fail to mount after a
+ * reboot. They must not bootstrap a second group, must log the cause, and must lose no acknowledged
+ * write.
  */
 @Tag("long")
 @Timeout(200)
@@ -39,7 +40,7 @@ class EmptiedMajorityTest {
       cluster.nodes.start(0);
       for (int node : EMPTIED) {
         await()
-            .alias("n1 does not know this directory, and that is said")
+            .alias("the emptied node logs that n1 does not recognize its incarnation")
             .atMost(TrialCluster.PATIENCE)
             .until(() -> Files.readString(cluster.nodes.log(node)).contains("stays out"));
       }
@@ -52,7 +53,7 @@ class EmptiedMajorityTest {
         assertServesNothing(cluster.ask(node, "read=1"));
       }
       assertThat(cluster.report(0).text("halted")).isEmpty();
-      for (int node : EMPTIED) { // the volumes are found
+      for (int node : EMPTIED) { // the volumes are mounted again
         cluster.nodes.process(node).close();
         putBack(cluster.nodes.data(node));
         cluster.nodes.start(node);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The kernel's own count: nothing of ours stands between it and the disk. */
+/** Counts fdatasync system calls with strace, independently of Bowline's own metrics. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class FdatasyncCountTest {
@@ -76,13 +76,13 @@ class FdatasyncCountTest {
     return tracer;
   }
 
-  /** SIGINT makes it write its table. */
+  /** Stops strace with SIGINT, which makes it write its summary. */
   private static void detach(Process tracer) throws Exception {
     new ProcessBuilder("kill", "-INT", Long.toString(tracer.pid())).start().waitFor();
     assertThat(tracer.waitFor(10, TimeUnit.SECONDS)).isTrue();
   }
 
-  /** The calls column of fdatasync's line. */
+  /** Reads the number of fdatasync calls from an strace summary. */
   private static long fdatasyncs(Path count) throws IOException {
     for (String line : Files.readAllLines(count)) {
       List<String> columns = List.of(line.trim().split(" +", -1));

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Adds one after the other to the counter that {@link StaleReads} watches. */
+/** A background writer that sequentially increments the counter read by {@link StaleReads}. */
 final class FreshWrites implements AutoCloseable {
   private final RaftClient<Command, List<Count>> client;
   private final CounterHistory history;

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The link between the leader and one follower works by halves, and the third node sees both: the
- * leader stays, and the follower is back soon when the link is.
+ * Disrupts the link between the leader and one follower while the third node can reach both. The
+ * leader must not change, and the follower must catch up soon after the link recovers.
  */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -26,7 +26,7 @@ class HalfWorkingLinkTest {
     assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
   }
 
-  /** What happens to the link. */
+  /** A fault injected into the link between leader and follower. */
   @FunctionalInterface
   private interface Trouble {
     void with(NamespaceNetwork network, int leader, int follower) throws IOException;
@@ -86,7 +86,7 @@ class HalfWorkingLinkTest {
       int leader = cluster.awaitLeader();
       int follower = cluster.followerBut(-1);
       long term = cluster.term(leader);
-      BadTimes.pass(Duration.ofSeconds(2)); // some writes
+      BadTimes.pass(Duration.ofSeconds(2)); // let some writes commit first
       long begin = System.nanoTime();
 
       trouble.with(network, leader, follower);
@@ -96,9 +96,9 @@ class HalfWorkingLinkTest {
 
       System.out.println(
           what
-              + ": terms "
+              + ": term rose by "
               + (during - term)
-              + ", followed again after "
+              + ", caught up after "
               + back.toMillis()
               + " ms");
       assertThat(during).as("term while %s", what).isEqualTo(term);

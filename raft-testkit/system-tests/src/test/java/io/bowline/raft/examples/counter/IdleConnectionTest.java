@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A group at rest, whose heartbeats are rare. Pings keep its connections; a middle box that forgets
- * even those, and drops them without a word, costs neither the leader nor a call.
+ * Tests an idle group with infrequent heartbeats behind a firewall that silently drops idle
+ * connections. Keepalive pings should prevent the drops. If they do not, the leader must still not
+ * change and no call may fail.
  */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -36,14 +37,14 @@ class IdleConnectionTest {
   void connectionsAtRestAreKeptWhereTheMiddleBoxForgetsAfterTwentySeconds() throws Exception {
     int forgotten = rest("kept-idle", Duration.ofSeconds(20));
 
-    assertThat(forgotten).as("connections without a sign of life for 20 s").isZero();
+    assertThat(forgotten).as("connections idle for 20 s").isZero();
   }
 
   @Test
   void connectionsThatAreForgottenAtRestMoveNoLeaderAndTheFirstCallEndsInTime() throws Exception {
     int forgotten = rest("forgotten-idle", Duration.ofSeconds(4));
 
-    assertThat(forgotten).as("connections that were forgotten").isPositive();
+    assertThat(forgotten).as("dropped connections").isPositive();
   }
 
   private static int rest(String name, Duration silence) throws Exception {
@@ -51,7 +52,7 @@ class IdleConnectionTest {
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
         ChaosCluster cluster = new ChaosCluster(name, "real", network, node -> rare)) {
       cluster.nodes.startAll();
-      cluster.nodes.awaitLeader(Duration.ofMinutes(4)); // its election timeout is long
+      cluster.nodes.awaitLeader(Duration.ofMinutes(4)); // the election timeout is 25 s
       cluster.awaitWhole();
       int leader = cluster.awaitLeader();
       long term = cluster.term(leader);
@@ -74,7 +75,7 @@ class IdleConnectionTest {
         Outcome<List<Count>> first = client.submitAndWait(new Command("idle", 1));
         Duration took = Duration.ofNanos(System.nanoTime() - begin);
         System.out.println(
-            forgotten[0] + " connections forgotten, first call " + first + " after " + took);
+            forgotten[0] + " connections dropped, first call " + first + " after " + took);
         assertThat(first).isInstanceOf(Outcome.Committed.class);
         assertThat(took).as("first call").isLessThan(TIMEOUT);
         assertThat(cluster.term(leader)).as("term").isEqualTo(term);

@@ -21,14 +21,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /**
- * Adds random amounts to some counters without a pause and remembers what it was told of each, so
- * that a lost or doubled one shows in the sums. A slot of it has one call in flight.
+ * A closed-loop workload that adds random amounts to several counters and records every outcome, so
+ * that a lost or duplicated increment shows in the totals. Each slot keeps one call in flight.
  */
 final class Increments implements AutoCloseable {
   private static final int COUNTERS = 16;
   private static final long RETRY_MILLIS = 5;
 
-  /** One call and how it ended. */
+  /** A completed call and its outcome. */
   record Call(String name, long amount, long sentNanos, long endNanos, Outcome<?> outcome) {}
 
   private final RaftClient<Command, List<Count>> client;
@@ -66,14 +66,14 @@ final class Increments implements AutoCloseable {
     return this;
   }
 
-  /** No new calls; waits until each has ended, which it must within its deadline. */
+  /** Stops submitting and asserts that all calls in flight complete by their deadline. */
   void stop() {
     running = false;
     long deadline = System.nanoTime() + timeout.plusSeconds(5).toNanos();
     while (inFlight.get() > 0 && System.nanoTime() < deadline) {
       LockSupport.parkNanos(1_000_000);
     }
-    assertThat(inFlight.get()).as("calls that hang").isZero();
+    assertThat(inFlight.get()).as("calls still pending after their deadline").isZero();
   }
 
   private void next(int slot) {
@@ -112,7 +112,10 @@ final class Increments implements AutoCloseable {
     return calls.stream().filter(call -> call.outcome() instanceof Outcome.Committed).toList();
   }
 
-  /** Every counter holds what was acknowledged, and of the rest only what may have been added. */
+  /**
+   * Asserts that each counter equals its acknowledged increments plus some subset of the increments
+   * whose outcome is unknown.
+   */
   void assertNothingLostOrDoubled() throws InterruptedException {
     Map<String, Long> held = new TreeMap<>();
     Map<String, CounterHistory.Asked> reads = new TreeMap<>();
@@ -142,7 +145,9 @@ final class Increments implements AutoCloseable {
       }
     }
     assertThat(isSumOfSome(unknown, rest, 0))
-        .as("%s is %d more than acknowledged; unknown are %s", name, rest, unknown)
+        .as(
+            "%s exceeds its acknowledged total by %d; increments with unknown outcome: %s",
+            name, rest, unknown)
         .isTrue();
   }
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A split cuts the leader off from its peers, not from its clients. */
+/** Partitions the leader from its peers while clients can still reach it. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class IsolatedLeaderTest {
@@ -55,7 +55,7 @@ class IsolatedLeaderTest {
     }
   }
 
-  /** False if another node led by the time that all was ready. */
+  /** Runs one isolation round. Returns false if the leader changed during setup. */
   private static boolean isolateOnce(ChaosCluster cluster, CounterHistory history)
       throws Exception {
     int leader = cluster.awaitLeader();
@@ -89,11 +89,11 @@ class IsolatedLeaderTest {
       cluster.network.heal();
 
       assertThat(successor).isNotEqualTo(leader);
-      assertThat(duringSplit).as("writes go on at the others").isPositive();
+      assertThat(duringSplit).as("acknowledged writes").isPositive();
       assertThat(answers).noneMatch(ClientReply.Done.class::isInstance);
-      assertThat(served).as("reads before the split").isNotEmpty();
+      assertThat(served).as("reads served before the partition").isNotEmpty();
       assertThat(served)
-          .as("reads asked after the split")
+          .as("served reads that were sent after the partition")
           .noneMatch(read -> read.askedNanos() - split > 0);
       StaleReads.assertFresh(served);
       assertHealed(cluster, leader, term);
@@ -112,7 +112,7 @@ class IsolatedLeaderTest {
         : OptionalLong.empty();
   }
 
-  /** All three agree again, at most one election later. */
+  /** Asserts that the isolated node rejoins and causes at most one more election. */
   private static void assertHealed(ChaosCluster cluster, int isolated, long term) {
     await()
         .atMost(ChaosCluster.PATIENCE)

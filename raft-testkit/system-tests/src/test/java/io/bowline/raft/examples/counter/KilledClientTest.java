@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The leader dies between apply and answer, and the client that waits for it dies too. */
+/** Crashes the leader between apply and reply, and also kills the waiting client. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class KilledClientTest {
@@ -31,7 +31,7 @@ class KilledClientTest {
       await().atMost(ChaosCluster.PATIENCE).until(() -> Files.exists(died));
       client.kill();
       assertThat(cluster.nodes.process(leader).awaitExit(10)).isTrue();
-      cluster.nodes.process(leader).kill(); // its own doing: from now on it is expected to be dead
+      cluster.nodes.process(leader).kill(); // already exited; marks the exit as expected
 
       String answer;
       try (NodeProcess again = start(cluster, session)) {
@@ -39,7 +39,7 @@ class KilledClientTest {
       }
 
       assertThat(answer).isEqualTo("value=7");
-      add.returned(7); // one call, from the first start of its process to the second's answer
+      add.returned(7); // the original and the retry are one logical call
       try (DirectLine line =
           DirectLine.to(
               cluster.nodes.addresses().get(cluster.awaitLeader()), ChaosCluster.PATIENCE)) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** kill -9 of all three at once, and what an acknowledgement is worth then. */
+/** Tests that acknowledged writes survive when all three nodes are killed at once with SIGKILL. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class KilledProcessesTest {
@@ -97,7 +97,7 @@ class KilledProcessesTest {
     assertThat(load.acks.count()).as("acknowledgements").isGreaterThanOrEqualTo(count);
   }
 
-  /** No acknowledgement before an fdatasync that covers its entry had returned on two nodes. */
+  /** Asserts that each entry was fsynced on two nodes before it was acknowledged. */
   private static void assertEachWasDurableOnTwo(
       ChaosCluster cluster, List<Increments.Call> acknowledged) throws Exception {
     List<SyncRecords> nodes = new ArrayList<>();
@@ -108,8 +108,8 @@ class KilledProcessesTest {
     List<Increments.Call> early =
         acknowledged.stream().filter(call -> !wasDurableOnTwo(nodes, call)).toList();
 
-    assertThat(early).as("acknowledged before two nodes had it durable").isEmpty();
-    System.out.println(acknowledged.size() + " acknowledgements joined with the fdatasyncs");
+    assertThat(early).as("calls acknowledged before they were durable on two nodes").isEmpty();
+    System.out.println(acknowledged.size() + " acknowledgements checked against the fsync records");
   }
 
   private static boolean wasDurableOnTwo(List<SyncRecords> nodes, Increments.Call call) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** More bytes under way than a process has memory for. */
+/** Keeps more command bytes in flight than fit in a node's memory. */
 @Tag("long")
 @Timeout(300)
 class LargeLoadTest {
@@ -28,9 +28,7 @@ class LargeLoadTest {
 
   private volatile String lastRefusal = "";
 
-  /**
-   * A node that runs out of memory halts, says so, and is well after a restart; nothing is lost.
-   */
+  /** A node that runs out of memory must halt, log the cause and recover on restart. */
   @Test
   void memoryThatRunsOutIsSaidAndCostsNoCommand() throws Exception {
     try (TrialCluster cluster =
@@ -71,7 +69,8 @@ class LargeLoadTest {
         Outcome<List<Count>> all = client.queryAndWait(new Command("large", 0));
 
         System.out.printf(
-            "%d of 4 MiB acknowledged, %d unknown, %d nodes halted and were started again, %s%n",
+            "%d commands of 4 MiB acknowledged, %d unknown, %d halted nodes "
+                + "restarted, last failure: %s%n",
             acknowledged.get(), unknown.get(), restarts.get(), lastRefusal);
         assertThat(acknowledged.get()).isPositive();
         assertThat(all)
@@ -111,7 +110,7 @@ class LargeLoadTest {
     }
   }
 
-  /** A node that has halted must have said why; its process is started anew. */
+  /** Restarts halted nodes, asserting that each ran out of memory. Returns the number restarted. */
   private static int startTheHalted(TrialCluster cluster) throws Exception {
     int started = 0;
     for (int node = 0; node < TrialCluster.SIZE; node++) {
@@ -121,7 +120,7 @@ class LargeLoadTest {
       if (answer.isEmpty() || !halted.isEmpty()) {
         String log = Files.readString(cluster.nodes.log(node));
         assertThat(log).as("%s %s", cluster.nodes.name(node), halted).contains("OutOfMemoryError");
-        assertThat(halted).as("why it halted").containsAnyOf("memory", "OutOfMemoryError");
+        assertThat(halted).as("halt reason").containsAnyOf("memory", "OutOfMemoryError");
         cluster.nodes.process(node).kill();
         cluster.nodes.start(node);
         started++;

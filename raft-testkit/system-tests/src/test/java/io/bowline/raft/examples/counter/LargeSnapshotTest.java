@@ -17,18 +17,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A state eight times as large as the memory of a node is taken, sent and installed. */
+/** Takes, sends and installs a snapshot that is eight times the size of a node's heap. */
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class LargeSnapshotTest {
   private static final long STATE = 2L << 30;
-  private static final long FREE = 20L << 30; // two on each node, and those under way
+  private static final long FREE = 20L << 30; // two snapshots per node, plus temporary files
   private static final long MOST_RESIDENT = 600L << 20;
   private static final Duration WARM_UP = Duration.ofSeconds(30);
   private static final Duration QUIET = Duration.ofSeconds(30);
   private static final Duration PATIENCE = Duration.ofMinutes(8);
 
-  /** They take several files of the log. */
+  /** Entries that the stopped follower misses; enough to fill several log segments. */
   private static final long MISSED = 10_000;
 
   private static final List<String> OPTIONS =
@@ -36,13 +36,13 @@ class LargeSnapshotTest {
           "-Xmx256m",
           "-XX:MaxDirectMemorySize=128m",
           "padding=" + STATE,
-          "snapshots=" + (1L << 30)); // of log: only those come that the test asks for
+          "snapshots=" + (1L << 30)); // high enough to prevent automatic snapshots
 
   private static long snapshot(ChaosCluster cluster, int node) {
     return cluster.nodes.report(node).map(report -> report.number("snapshot")).orElse(0L);
   }
 
-  /** Asks these for a snapshot and waits until each has one. */
+  /** Takes a snapshot on each node in turn and waits for it to complete. */
   private static void take(ChaosCluster cluster, int... nodes) {
     for (int node : nodes) {
       long before = snapshot(cluster, node);
@@ -58,7 +58,7 @@ class LargeSnapshotTest {
         .until(() -> cluster.ask(node, "status").number("applied") > before + more);
   }
 
-  /** Since that process began. */
+  /** Returns the peak resident set size of the node's process, in bytes. */
   private static long mostResident(ChaosCluster cluster, int node) {
     Path status = Path.of("/proc/" + cluster.nodes.process(node).pid() + "/status");
     try (Stream<String> lines = Files.lines(status)) {
@@ -92,14 +92,15 @@ class LargeSnapshotTest {
         int away = cluster.followerBut(leader);
         int other = ChaosCluster.SIZE - leader - away;
         cluster.nodes.process(away).kill();
-        awaitWritten(cluster, leader, MISSED); // else the log that is kept may be enough for it
+        awaitWritten(cluster, leader, MISSED); // so that the follower needs a snapshot
         long taking = System.nanoTime();
         cluster.ask(other, "clear");
         take(cluster, leader, other);
         Duration taken = writes.p99Since(taking);
-        take(cluster, leader, other); // the log is kept back to the older one
+        take(cluster, leader, other); // the log is compacted only up to the previous snapshot
         System.out.printf(
-            "taken twice on two nodes in %d s; p99 of writes %.1f ms, %.1f ms before%n",
+            "two snapshots on each of two nodes took %d s; write p99 %.1f ms, "
+                + "baseline %.1f ms%n",
             Duration.ofNanos(System.nanoTime() - taking).toSeconds(),
             millis(taken),
             millis(before));
@@ -115,7 +116,7 @@ class LargeSnapshotTest {
             Duration.ofNanos(System.nanoTime() - sending).toSeconds(), millis(sent), gap);
         assertThat(writes.failedSince(taking)).isZero();
         assertThat(List.of(taken, sent))
-            .as("p99 of writes, %s before", before)
+            .as("write p99 (baseline %s)", before)
             .allMatch(p99 -> p99.compareTo(before.multipliedBy(2)) <= 0);
       }
       cluster.awaitWhole();
@@ -123,7 +124,7 @@ class LargeSnapshotTest {
           IntStream.range(0, ChaosCluster.SIZE)
               .mapToObj(node -> mostResident(cluster, node))
               .toList();
-      System.out.println("most resident bytes by node: " + resident);
+      System.out.println("peak resident bytes by node: " + resident);
       assertThat(resident).allMatch(bytes -> bytes <= MOST_RESIDENT);
     }
   }

@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Groups whose log is longer than their heap, and has more segments than a process may open. */
+/** Tests logs that are larger than the heap or have more segments than the open file limit. */
 @Tag("long")
 @Timeout(400)
 class LongLogTest {
   private static final String FULL_LOAD = "callers=256 bytes=1024";
-  private static final long COMMANDS = 100_000; // of 1 KiB
+  private static final long COMMANDS = 100_000; // 1 KiB each
   private static final int DESCRIPTORS = 256;
 
   @Test
@@ -34,7 +34,7 @@ class LongLogTest {
       }
       cluster.nodes.close();
 
-      cluster.with("timeout=" + timeout.toMillis(), "apply=200000"); // ns each: 20 s in all
+      cluster.with("timeout=" + timeout.toMillis(), "apply=200000"); // ns per command: 20 s total
       long started = System.nanoTime();
       int leader = cluster.startAll();
       long elected = millisSince(started);
@@ -51,7 +51,9 @@ class LongLogTest {
         longest = Math.max(longest, Math.max(write.number("took"), read.number("took")));
         if (isDone(read) && firstRead == 0) {
           firstRead = millisSince(started);
-          assertThat(read.number("value")).as("a read in time is whole").isEqualTo(committed);
+          assertThat(read.number("value"))
+              .as("the first successful read sees every committed command")
+              .isEqualTo(committed);
         }
         if (isDone(write) && firstWrite == 0) {
           firstWrite = millisSince(started);
@@ -60,7 +62,8 @@ class LongLogTest {
       }
       await().atMost(TrialCluster.PATIENCE).until(() -> servesAll(cluster));
       System.out.printf(
-          "start with %d commands: leads after %d ms, serves after %d, first read %d, first write"
+          "restart with %d commands: elected after %d ms, serving after %d, first "
+              + "read %d, first write"
               + " %d; %d writes refused, %d unknown, the longest call took %d ms%n",
           committed,
           elected,
@@ -71,14 +74,14 @@ class LongLogTest {
           unknown,
           longest);
 
-      assertThat(unknown).as("the few that may always wait").isLessThanOrEqualTo(8);
+      assertThat(unknown).as("writes admitted during replay that timed out").isLessThanOrEqualTo(8);
       assertThat(longest).isLessThan(timeout.plusSeconds(1).toMillis());
       for (int node = 0; node < TrialCluster.SIZE; node++) {
         Report report = cluster.report(node);
         assertThat(report.number("appliedWhenServing"))
-            .as("applied when it first said that it serves")
+            .as("commands applied when the node first reported healthy")
             .isGreaterThanOrEqualTo(committed);
-        assertThat(cluster.held(node)).as("bytes held").isLessThan(60 << 20);
+        assertThat(cluster.held(node)).as("live heap bytes").isLessThan(60 << 20);
         assertThat(report.text("halted")).isEmpty();
       }
     }
@@ -107,8 +110,9 @@ class LongLogTest {
         cluster.awaitApplied(node, committed);
       }
       System.out.printf(
-          "%d segments: %d files open at first, %d at last, %d at who caught up, %d after a"
-              + " start%n",
+          "%d segments; open files: %d initially, %d after the load, %d on the "
+              + "caught-up follower,"
+              + " %d after restart%n",
           segments, atFirst, atLast, caughtUp, openFiles(cluster, again));
 
       assertThat(segments).isGreaterThan(3 * DESCRIPTORS);
@@ -118,7 +122,7 @@ class LongLogTest {
     }
   }
 
-  /** Lets the leader make load until there are enough commands; returns their number. */
+  /** Generates load on the leader until {@link #COMMANDS} are applied. Returns the actual count. */
   private static long fill(TrialCluster cluster, int first) {
     int loaded = first;
     cluster.ask(loaded, FULL_LOAD);

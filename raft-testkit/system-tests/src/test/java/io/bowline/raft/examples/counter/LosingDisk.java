@@ -22,22 +22,29 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk whose page cache is this process's heap: what was not synced dies with the process, so a
- * kill -9 does what a power cut does. A write reaches the real file at its force; a name that was
- * created, renamed or deleted becomes so when its directory is synced.
+ * A disk that buffers unsynced writes on the heap, so that killing the process loses them as a
+ * power failure would. Data reaches the real file on fsync. Creations, renames and deletions reach
+ * the real directory when that directory is synced.
  */
 final class LosingDisk implements Disk {
-  /** A change of a directory that is not durable yet: {@code from} is null for a new file. */
+  /**
+   * An unsynced directory change. {@code from} is null for a creation, {@code to} for a deletion.
+   */
   private record Change(@Nullable Path from, @Nullable Path to, @Nullable Path attic) {}
 
   private final Disk disk;
   private final Path attic;
-  private final Map<Path, CachedFile> cached = new HashMap<>(); // guarded by this, as all below
+  private final Map<Path, CachedFile> cached = new HashMap<>(); // all state is guarded by this
   private final Set<Path> gone = new HashSet<>();
   private final List<Change> changes = new ArrayList<>();
   private int created;
 
-  /** The attic holds files whose names are not durable yet; what an earlier process left goes. */
+  /**
+   * Creates the disk.
+   *
+   * @param attic holds new files until their directory is synced; leftovers from an earlier process
+   *     are deleted
+   */
   LosingDisk(Disk disk, Path attic) throws IOException {
     this.disk = disk;
     this.attic = attic;
@@ -117,7 +124,7 @@ final class LosingDisk implements Disk {
   @Override
   public synchronized void syncDirectory(Path directory) throws IOException {
     List<Change> due = changes.stream().filter(change -> concerns(change, directory)).toList();
-    for (Change change : due) { // in order: a kill in between leaves what a disk could have left
+    for (Change change : due) { // in order, so a kill leaves a realistic partial state
       if (change.attic() != null && change.to() != null) {
         disk.rename(change.attic(), change.to());
       } else if (change.from() != null && change.to() != null) {
@@ -148,9 +155,9 @@ final class LosingDisk implements Disk {
     return String.valueOf(path.getFileName());
   }
 
-  /** A file and what was written to it since its last force. Closing it forgets nothing. */
+  /** A file and its writes since the last fsync. Closing the file keeps those writes. */
   private static final class CachedFile extends ForwardingDiskFile {
-    /** Bytes that the real file has not got. */
+    /** A write that has not reached the real file yet. */
     private record Write(long position, ByteBuffer bytes) {
       long end() {
         return position + bytes.capacity();
@@ -180,7 +187,7 @@ final class LosingDisk implements Disk {
       int length = (int) Math.max(0, Math.min(target.remaining(), size() - position));
       int fromDisk = Math.max(0, real.read(target, position));
       for (int i = start + fromDisk; i < start + length; i++) {
-        target.put(i, (byte) 0); // a hole between the file's end and what is cached behind it
+        target.put(i, (byte) 0); // the hole between the real end of file and a buffered write
       }
       for (Write write : unsynced) {
         long from = Math.max(position, write.position());
@@ -223,7 +230,7 @@ final class LosingDisk implements Disk {
 
     @Override
     public void close() {
-      // the page cache outlives a file's handles
+      // As in a real page cache, buffered writes survive closing the file.
     }
 
     private synchronized void writeBack() throws IOException {

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Two of three are down: nothing is promised, nothing hangs; one comes back. */
+/**
+ * Kills two of three nodes. Calls must fail by their deadline, and service must resume soon after
+ * one node restarts.
+ */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class LostQuorumTest {
@@ -35,11 +38,11 @@ class LostQuorumTest {
   }
 
   private static void loseQuorum(int rounds) throws Exception {
-    Resumption resumption = new Resumption("service after a quorum accepts connections");
+    Resumption resumption = new Resumption("recovery time after the quorum is restored");
     CounterHistory history = new CounterHistory();
     try (ChaosCluster cluster = new ChaosCluster("lost-quorum", "real")) {
       for (int round = 0; round < rounds; round++) {
-        int survivor = round % cluster.nodes.size(); // the leader in some rounds, not in others
+        int survivor = round % cluster.nodes.size(); // may be the leader or a follower
         int first = (survivor + 1) % cluster.nodes.size();
         int second = (survivor + 2) % cluster.nodes.size();
         cluster.awaitWhole();
@@ -77,7 +80,7 @@ class LostQuorumTest {
     }
   }
 
-  /** How long the call took to say that nothing was, or may not have been, done. */
+  /** Asserts that the call is not reported as committed, and yields how long it took. */
   private static CompletableFuture<Duration> refused(
       CounterHistory.Asked asked, CompletableFuture<Outcome<List<Count>>> call) {
     long begin = System.nanoTime();

@@ -16,18 +16,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Members are known by names, and names are late, or move: nodes find each other without a restart
- * as soon as the JVM has forgotten what it knew, and one pause between attempts later.
+ * Tests members addressed by host names that resolve late or change address. Nodes must reconnect
+ * without a restart, within the JVM's DNS cache TTL plus one reconnect backoff.
  */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class MovedNodesTest {
-  /** What the JVM keeps a look-up for where it is told nothing else. */
+  /** The JVM's default cache time for successful DNS lookups. */
   private static final Duration KEPT = Duration.ofSeconds(30);
 
   private static final Duration KEPT_FAILED = Duration.ofSeconds(10);
 
-  /** Up to 2 s between attempts, an attempt, a probe; and the clock of a busy machine. */
+  /** Allows for 2 s of backoff, a connection attempt, a log probe and scheduling delays. */
   private static final Duration PAUSE = Duration.ofSeconds(5);
 
   @BeforeEach
@@ -35,7 +35,7 @@ class MovedNodesTest {
     assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
   }
 
-  /** Seconds for which names are kept; -1 is the JVM's own choice. */
+  /** The parameter is the DNS cache TTL in seconds; -1 selects the JVM default. */
   @ParameterizedTest
   @ValueSource(ints = {-1, 1})
   void aNameThatComesLateIsFound(int kept) throws Exception {
@@ -50,9 +50,9 @@ class MovedNodesTest {
       cluster.nodes.start(0);
       cluster.nodes.start(1);
       await().atMost(ChaosCluster.PATIENCE).until(() -> cluster.nodes.leader().isPresent());
-      cluster.nodes.start(2); // only now: it can dial the others, and might be elected
+      cluster.nodes.start(2); // started last so that it cannot win the election
       await().atMost(ChaosCluster.PATIENCE).until(() -> cluster.nodes.report(2).isPresent());
-      BadTimes.pass(Duration.ofSeconds(8)); // look-ups have failed by now, and are kept so
+      BadTimes.pass(Duration.ofSeconds(8)); // let failed lookups enter the DNS cache
       assertThat(cluster.nodes.report(2).orElseThrow().text("leader")).isEqualTo("null");
 
       NamedCluster.publish(network, 0, 1, 2);
@@ -92,14 +92,14 @@ class MovedNodesTest {
       for (int node = 0; node < ChaosCluster.SIZE; node++) {
         network.move(node);
       }
-      cluster.nodes.startAll(); // names come when all run, with the addresses they had before
+      cluster.nodes.startAll(); // the names still resolve to the old addresses
       BadTimes.pass(Duration.ofSeconds(8));
       assertThat(cluster.nodes.leader()).isEmpty();
       NamedCluster.publish(network, 0, 1, 2);
       long begin = System.nanoTime();
       cluster.awaitWhole();
       Duration took = Duration.ofNanos(System.nanoTime() - begin);
-      System.out.println("all moved, names kept for " + kept + " s: whole after " + took);
+      System.out.println("all nodes moved, DNS TTL " + kept + " s: converged after " + took);
       assertThat(took).isLessThan(bound(kept, KEPT).plus(ChaosCluster.ELECTION_TIMEOUT));
     }
   }
@@ -122,7 +122,7 @@ class MovedNodesTest {
   private static void assertFollows(
       ChaosCluster cluster, int node, String what, int kept, Duration keptByItself) {
     Duration took = cluster.awaitFollowing(node, ChaosCluster.PATIENCE);
-    System.out.println(what + ", names kept for " + kept + " s: followed after " + took);
+    System.out.println(what + ", DNS TTL " + kept + " s: caught up after " + took);
     assertThat(took).as(what).isLessThan(bound(kept, keptByItself));
   }
 

@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Nodes that know each other by names, which a test publishes to them and takes back. */
+/** Builds clusters whose members use host names, and controls which names each node can resolve. */
 final class NamedCluster {
-  /** Names are kept as long as the JVM likes. */
+  /** Selects the JVM's default DNS cache TTL. */
   static final int BY_DEFAULT = -1;
 
   private NamedCluster() {}
 
-  /** Not started; each JVM keeps what it looked up, or failed to, for so many seconds. */
+  /** Creates a cluster without starting it. The TTL applies to successful and failed lookups. */
   static ChaosCluster of(String name, NamespaceNetwork network, int keptSeconds)
       throws IOException {
     Path directory = Path.of("target", "chaos");
@@ -51,14 +51,14 @@ final class NamedCluster {
     return "n" + (node + 1) + ".lab";
   }
 
-  /** Every node knows the names of these, and no other. */
+  /** Makes exactly the given nodes' host names resolvable on every node. */
   static void publish(NamespaceNetwork network, Integer... nodes) throws IOException {
     for (int node = 0; node < ChaosCluster.SIZE; node++) {
       publishTo(network, node, List.of(nodes));
     }
   }
 
-  /** That node knows the names of these, and no other. */
+  /** Makes exactly the given nodes' host names resolvable on node {@code reader}. */
   static void publishTo(NamespaceNetwork network, int reader, List<Integer> nodes)
       throws IOException {
     Map<String, String> names = new TreeMap<>();

@@ -12,9 +12,9 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * A network namespace for each node, all on one bridge; a split drops packets in the kernel. Where
- * a single way is dropped, its frames go to a machine that does not exist: neither end is told.
- * Needs root and iproute2.
+ * Puts each node in its own Linux network namespace, connected by a bridge. Partitions use
+ * blackhole routes. One-way loss sends frames to an unused MAC address, so that neither end sees an
+ * error. Needs root and iproute2.
  */
 final class NamespaceNetwork implements Network {
   private static final String BRIDGE = "bowline-br";
@@ -22,7 +22,7 @@ final class NamespaceNetwork implements Network {
   private static final String NOBODY = "02:00:00:00:61:ff";
   private static final Path FILES = Path.of("/etc/netns");
 
-  /** Where {@link #unanswered} sends questions. */
+  /** Address of the unresponsive DNS server configured by {@link #unanswered}. */
   private static final String DEAD = NET + "253";
 
   static final int PORT = 7100;
@@ -34,8 +34,9 @@ final class NamespaceNetwork implements Network {
   NamespaceNetwork(int size) throws IOException {
     this.size = size;
     this.hosts = IntStream.rangeClosed(1, size).toArray();
-    remove(); // what a killed run left
-    // an address of its own: else it has a port's, and changes it when that one is unplugged
+    remove(); // clean up after an aborted run
+    // Fix the bridge's MAC address. By default it borrows a port's, and changes when that port is
+    // removed.
     run("ip link add " + BRIDGE + " address 02:00:00:00:61:fe type bridge");
     run("ip addr add " + NET + "254/24 dev " + BRIDGE);
     run("ip link set " + BRIDGE + " up");
@@ -53,13 +54,13 @@ final class NamespaceNetwork implements Network {
     passAll();
   }
 
-  /** Whether this process may make one. */
+  /** Returns whether this process can create network namespaces. */
   static boolean isPossible() {
     try {
       return execute("ip netns add bowline-probe") == 0
           && execute("ip netns delete bowline-probe") == 0;
     } catch (IOException e) {
-      return false; // no such program
+      return false; // the ip command is not installed
     }
   }
 
@@ -94,25 +95,25 @@ final class NamespaceNetwork implements Network {
   public void heal() throws IOException {
     for (int node = 0; node < size; node++) {
       for (int peer = 0; peer < size; peer++) {
-        // only a split one has such a route
+        // Ignore failures: the route exists only between partitioned nodes.
         execute("ip -n " + name(node) + " route del blackhole " + host(peer) + "/32");
       }
     }
   }
 
-  /** What that node sends to that peer is lost from now on, and nobody is told. */
+  /** Silently drops all packets from {@code node} to {@code peer}. */
   void drop(int node, int peer) throws IOException {
     neighbour(node, host(peer), NOBODY);
   }
 
-  /** It arrives again. */
+  /** Restores delivery from {@code node} to {@code peer}. */
   void pass(int node, int peer) throws IOException {
     if (node != peer) {
       neighbour(node, host(peer), mac(peer));
     }
   }
 
-  /** Nothing passes between that node and its peers any more, and nobody is told. */
+  /** Silently drops all packets between the node and its peers, in both directions. */
   void silence(int node) throws IOException {
     for (int peer = 0; peer < size; peer++) {
       if (peer != node) {
@@ -122,17 +123,17 @@ final class NamespaceNetwork implements Network {
     }
   }
 
-  /** Its machine is gone for peers and clients alike, and nobody is told. */
+  /** Detaches the node from the bridge, silently cutting it off from both peers and clients. */
   void unplug(int node) throws IOException {
     run("ip link set bowline-o" + node + " nomaster");
   }
 
-  /** It is back. */
+  /** Reattaches the node to the bridge. */
   void plug(int node) throws IOException {
     run("ip link set bowline-o" + node + " master " + BRIDGE);
   }
 
-  /** All that goes to that node passes a line of that speed, behind a queue of so many seconds. */
+  /** Limits the node's inbound bandwidth, queueing up to {@code queueSeconds} of traffic. */
   void throttle(int node, long bytesPerSecond, int queueSeconds) throws IOException {
     String line =
         " rate " + 8 * bytesPerSecond + " burst 16k limit " + bytesPerSecond * queueSeconds;
@@ -140,8 +141,8 @@ final class NamespaceNetwork implements Network {
   }
 
   /**
-   * The congestion control of all connections that nodes make from now on. Reno fills a queue until
-   * packets are lost; cubic and BBR mostly stop before.
+   * Sets the TCP congestion control algorithm for new connections. Reno fills a queue until packets
+   * are lost; CUBIC and BBR usually back off earlier.
    */
   void congestionControl(String name) throws IOException {
     for (int node = 0; node < size; node++) {
@@ -150,7 +151,7 @@ final class NamespaceNetwork implements Network {
     }
   }
 
-  /** All that was dropped arrives again. */
+  /** Undoes {@link #drop} on every link. */
   void passAll() throws IOException {
     for (int node = 0; node < size; node++) {
       for (int peer = 0; peer < size; peer++) {
@@ -164,7 +165,7 @@ final class NamespaceNetwork implements Network {
     run("ip -n " + name(node) + " neigh replace " + host + " lladdr " + mac + where);
   }
 
-  /** That node, whose process must be down, has another address from now on. */
+  /** Gives the node a new IP address. Its process must be stopped. */
   void move(int node) throws IOException {
     String device = " dev bowline-i" + node;
     run("ip -n " + name(node) + " addr del " + host(node) + "/24" + device);
@@ -175,16 +176,18 @@ final class NamespaceNetwork implements Network {
     }
   }
 
-  /** What the processes that start there from now on read as /etc/hosts, and see change. */
+  /**
+   * Sets the node's {@code /etc/hosts}. Processes started after the first call also see updates.
+   */
   void names(int node, Map<String, String> addresses) throws IOException {
     StringBuilder lines = new StringBuilder("127.0.0.1 localhost\n");
     addresses.forEach((name, address) -> lines.append(address + " " + name + "\n"));
     Files.createDirectories(FILES.resolve(name(node)));
-    // in place: the file itself is mounted over /etc/hosts
+    // Overwrite in place, because this file is bind-mounted over /etc/hosts.
     Files.writeString(FILES.resolve(name(node)).resolve("hosts"), lines);
   }
 
-  /** Processes that start there from now on ask a name server that never answers. */
+  /** Makes new processes in the node's namespace use a DNS server that never responds. */
   void unanswered(int node) throws IOException {
     Files.createDirectories(FILES.resolve(name(node)));
     Files.writeString(
@@ -193,10 +196,10 @@ final class NamespaceNetwork implements Network {
   }
 
   /**
-   * What a middle box does to connections which it has forgotten: those between nodes over which
-   * nothing has come for so long are dead from now on, both ways, and nobody is told.
+   * Imitates a firewall's idle timeout: silently blackholes connections that have received nothing
+   * for the given time.
    *
-   * @return how many there were
+   * @return the number of connection endpoints newly blackholed
    */
   int forgetSilent(Duration silence) throws IOException {
     int forgotten = 0;
@@ -220,7 +223,7 @@ final class NamespaceNetwork implements Network {
 
   private void remove() throws IOException {
     for (int node = 0; node < size; node++) {
-      execute("ip netns delete " + name(node)); // its end of the veth pair goes with it
+      execute("ip netns delete " + name(node)); // also deletes its end of the veth pair
       execute("ip link delete bowline-o" + node);
       for (String file : List.of("hosts", "resolv.conf")) {
         Files.deleteIfExists(FILES.resolve(name(node)).resolve(file));
@@ -234,7 +237,7 @@ final class NamespaceNetwork implements Network {
     return "bowline-n" + node;
   }
 
-  /** Its address without a port. */
+  /** Returns the node's IP address. */
   String host(int node) {
     return NET + hosts[node];
   }
@@ -246,7 +249,7 @@ final class NamespaceNetwork implements Network {
   private static void run(String command) throws IOException {
     int code = execute(command);
     if (code != 0) {
-      throw new IOException(command + " ended with " + code);
+      throw new IOException(command + " exited with code " + code);
     }
   }
 

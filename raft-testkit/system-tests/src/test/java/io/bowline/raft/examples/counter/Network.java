@@ -4,21 +4,21 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** The network between the nodes of a {@link ChaosCluster}; it can be split. */
+/** The network between the nodes of a {@link ChaosCluster}, which tests can partition. */
 interface Network extends AutoCloseable {
-  /** Where each node listens. */
+  /** Returns the listen addresses, indexed by node number. */
   List<String> addresses();
 
-  /** How a node reaches its peers, by number, where that is not their address. */
+  /** Returns the proxy addresses that the node must use, by peer number. Empty without proxies. */
   Map<Integer, String> routes(int node);
 
-  /** The command line that runs this one where the node lives. */
+  /** Wraps a command line so that it runs in the node's network environment. */
   List<String> at(int node, List<String> command);
 
-  /** Nothing passes between this node and the others any more; clients still reach it. */
+  /** Partitions the node from its peers. Clients can still reach it. */
   void isolate(int node) throws IOException;
 
-  /** Everything passes again. */
+  /** Removes all partitions. */
   void heal() throws IOException;
 
   @Override

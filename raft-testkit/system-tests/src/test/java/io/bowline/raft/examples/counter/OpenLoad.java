@@ -17,13 +17,13 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sixteen clients add one to a counter each, in commands of 32 bytes, at a rate that does not care
- * for answers. Each reply is a count, so a client must be told each number exactly once.
+ * An open-loop workload in which sixteen clients each increment their own counter with 32-byte
+ * commands. A reply carries the new count, so each client must receive every number exactly once.
  */
 final class OpenLoad implements AutoCloseable {
   private static final int CLIENTS = 16;
 
-  /** As many as a session keeps replies: two seconds of a client's share of 30,000 a second. */
+  /** A session's reply cache size; about two seconds of one client's calls at 30,000/s in total. */
   private static final int IN_FLIGHT = 4_096;
 
   private final Pace pace = new Pace(ClientCommands.TRANSPORT);
@@ -55,7 +55,7 @@ final class OpenLoad implements AutoCloseable {
     pace.rate(value);
   }
 
-  /** The longest time without an acknowledgement since this was asked last. */
+  /** Returns the longest gap between acknowledgements since the previous call. */
   Duration takeGap() {
     return gaps.take();
   }
@@ -68,12 +68,12 @@ final class OpenLoad implements AutoCloseable {
     return failed.sum();
   }
 
-  /** Sends no more; each call was committed, and each counter holds what its client sent. */
+  /** Stops the load and asserts that every call was committed and applied exactly once. */
   void endAndCheck() throws InterruptedException {
     pace.close();
     long sent = callers.stream().mapToLong(caller -> caller.sent).sum();
     await().atMost(Duration.ofSeconds(20)).until(() -> acknowledged() + failed() == sent);
-    assertThat(failed()).as("calls that failed; the last: %s", lastFailure).isZero();
+    assertThat(failed()).as("failed calls (last failure: %s)", lastFailure).isZero();
     for (Caller caller : callers) {
       caller.check();
     }
@@ -127,7 +127,9 @@ final class OpenLoad implements AutoCloseable {
 
     void check() throws InterruptedException {
       synchronized (told) {
-        assertThat(told.nextClearBit(1) - 1).as("counts told to %s", add.name()).isEqualTo(sent);
+        assertThat(told.nextClearBit(1) - 1)
+            .as("consecutive counts received by %s", add.name())
+            .isEqualTo(sent);
       }
       assertThat(client.queryAndWait(new Command(add.name(), 0)))
           .isInstanceOfSatisfying(

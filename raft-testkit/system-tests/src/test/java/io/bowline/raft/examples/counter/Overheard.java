@@ -15,15 +15,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Listens to a node's peers: notes when heartbeats came, and damages entries if told so. Beside it
- * a clock tells for how long the machine let this process stand still.
+ * Intercepts a node's inbound messages to measure heartbeat gaps and, on request, to reject
+ * AppendEntries as corrupt. A background thread measures process stalls, so that tests can
+ * distinguish them from late heartbeats. Thread-safe.
  */
 final class Overheard {
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final AtomicLong streams = new AtomicLong();
   private final AtomicLong damaged = new AtomicLong();
-  private long[] gaps = new long[64]; // guarded by this, as the three below
+  private long[] gaps = new long[64]; // this and the next three fields: guarded by this
   private int count;
   private long lastNanos = System.nanoTime();
   private long stallNanos;
@@ -47,12 +48,12 @@ final class Overheard {
     stallNanos = Math.max(stallNanos, nanos);
   }
 
-  /** Every entry that comes from now on is taken for damaged, or none. */
+  /** Sets whether inbound AppendEntries messages are rejected as corrupt. */
   void damage(boolean on) {
     damages = on;
   }
 
-  /** Begins to measure anew. */
+  /** Resets the heartbeat and stall measurements. */
   synchronized void clear() {
     count = 0;
     stallNanos = 0;
@@ -68,7 +69,7 @@ final class Overheard {
     lastNanos = now;
   }
 
-  /** Since the beginning: heartbeats, the longest time without one, and the longest standstill. */
+  /** Returns the measurements as {@code name=value} pairs. The longest gap and stall are in ms. */
   synchronized String report() {
     long[] sorted = Arrays.copyOf(gaps, count + 1);
     sorted[count] = System.nanoTime() - lastNanos;
@@ -85,7 +86,7 @@ final class Overheard {
         + damaged;
   }
 
-  /** Hears what that one is told. */
+  /** Returns a handler that monitors messages and forwards them to {@code handler}. */
   TransportHandler before(TransportHandler handler) {
     return new TransportHandler() {
       @Override
@@ -117,7 +118,7 @@ final class Overheard {
           beat();
         } else if (damages && message instanceof Message.AppendEntries) {
           damaged.incrementAndGet();
-          throw new IllegalStateException("a damaged frame");
+          throw new IllegalStateException("injected frame corruption");
         }
         handler.received(group, from, message);
       }

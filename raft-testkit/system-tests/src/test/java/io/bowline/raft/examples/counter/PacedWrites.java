@@ -11,7 +11,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Small writes at a steady pace, whatever becomes of those before, and how long each took. */
+/** Submits small writes at a fixed rate, without waiting for replies, and records their latency. */
 final class PacedWrites implements AutoCloseable {
   private static final long EVERY_MILLIS = 10;
 
@@ -21,7 +21,7 @@ final class PacedWrites implements AutoCloseable {
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final ConcurrentLinkedQueue<Write> writes = new ConcurrentLinkedQueue<>();
 
-  /** One each 10 ms. */
+  /** Starts sending one write every 10 ms. */
   PacedWrites(List<String> addresses) {
     this(addresses, EVERY_MILLIS, 1);
   }
@@ -50,7 +50,7 @@ final class PacedWrites implements AutoCloseable {
                             sent, System.nanoTime() - sent, outcome instanceof Outcome.Committed)));
   }
 
-  /** Of those that were sent since then and have ended. */
+  /** Returns the p99 latency of the completed writes that were sent after the given time. */
   Duration p99Since(long instantNanos) {
     long[] took =
         writes.stream()
@@ -61,7 +61,10 @@ final class PacedWrites implements AutoCloseable {
     return Duration.ofNanos(took[(int) (took.length * 0.99)]);
   }
 
-  /** How many of those that were sent since then are not done. */
+  /**
+   * Counts the writes sent after the given time that completed with an outcome other than
+   * committed.
+   */
   long failedSince(long instantNanos) {
     return writes.stream()
         .filter(write -> write.sentNanos() - instantNanos > 0 && !write.done())

@@ -9,7 +9,7 @@ import java.io.InputStream;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 
-/** Counters whose snapshots are as large as one likes: known bytes come before their own. */
+/** Enlarges counter snapshots with a pseudo-random prefix, which is verified on restore. */
 record PaddedCounters(Counters counters, long paddingBytes) implements Snapshottable {
   private static final int PIECE = 64 << 10;
 
@@ -38,7 +38,7 @@ record PaddedCounters(Counters counters, long paddingBytes) implements Snapshott
     for (long left = bytes; left > 0; left -= PIECE) {
       padding.nextBytes(expected);
       if (!Arrays.equals(expected, data.readNBytes(PIECE))) {
-        throw new IOException("the padding is another one, " + left + " bytes before its end");
+        throw new IOException("snapshot padding is corrupt " + left + " bytes before its end");
       }
     }
     counters.restore(state);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** SIGSTOP of the leader: a long pause of its machine, after which it believes to lead. */
+/** Freezes the leader with SIGSTOP, so that it resumes unaware that it has been replaced. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class PausedLeaderTest {
@@ -29,7 +29,7 @@ class PausedLeaderTest {
   }
 
   private static void pause(int rounds) throws Exception {
-    Resumption resumption = new Resumption("service after SIGSTOP of the leader");
+    Resumption resumption = new Resumption("failover time after SIGSTOP of the leader");
     CounterHistory history = new CounterHistory();
     try (ChaosCluster cluster = new ChaosCluster("paused-leader", "real");
         Increments load =
@@ -62,7 +62,7 @@ class PausedLeaderTest {
       await()
           .atMost(ChaosCluster.PATIENCE)
           .until(() -> cluster.nodes.report(leader).map(r -> r.number("term")).orElse(0L) > term);
-      LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)); // let it serve what it would serve
+      LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)); // give stale reads a chance to appear
       List<StaleReads.Served> served = reads.stop();
 
       StaleReads.assertFresh(served);

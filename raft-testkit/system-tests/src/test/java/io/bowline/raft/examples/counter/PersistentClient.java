@@ -13,13 +13,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /**
- * A client that keeps its session in a file and sends its one command again after a restart: {@code
- * FILE ADDRESS,ADDRESS,...}. Tells its parent the reply.
+ * A client process that stores its session ID in a file and resends the same command after a
+ * restart. It reports the reply to its parent. Arguments: {@code FILE ADDRESS,ADDRESS,...}.
  */
 final class PersistentClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** The same in each of its lives, as the session is. */
+  /** Constant, so that a restarted process can reuse the session. */
   private static final SessionKey KEY = new SessionKey(1, 2);
 
   private PersistentClient() {}
@@ -38,7 +38,7 @@ final class PersistentClient {
     ParentLink.serve(question -> "value=" + DirectLine.value(added));
   }
 
-  /** Goes round the nodes until one has done it. */
+  /** Tries the nodes in round-robin order until the request succeeds. */
   private static ClientReply.Done done(
       List<String> addresses, Function<DirectLine, ClientReply> question) {
     while (true) {
@@ -48,7 +48,7 @@ final class PersistentClient {
             return done;
           }
         } catch (Exception e) {
-          System.err.println(address + ": " + e); // down: the next one
+          System.err.println(address + ": " + e); // the node is down; try the next
         }
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));

@@ -11,7 +11,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** A small write each 10 ms, whatever becomes of those before: shows when a cluster serves. */
+/** Measures availability by submitting a small write every 10 ms without waiting for replies. */
 final class Probes implements AutoCloseable {
   static final String COUNTER = "probe";
   private static final long EVERY_MILLIS = 10;

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/** Loopback, with a proxy on each link from one node to another: a split of sockets. */
+/** A loopback network that injects faults through a {@link TcpProxy} on each directed link. */
 final class ProxyNetwork implements Network {
   private record Link(int from, int to) {}
 
@@ -63,18 +63,18 @@ final class ProxyNetwork implements Network {
             });
   }
 
-  /** The one finds nobody listening at the other; until {@link #heal}. */
+  /** Rejects new connections in the given direction until {@link #heal} is called. */
   void refuse(int from, int to) {
     proxy(from, to).refuse();
   }
 
-  /** What the one dials to the other, and what it is dialled, is cut after so many bytes. */
+  /** Resets each connection between the two nodes after it has carried {@code bytes} bytes. */
   void dieAfter(int one, int other, long bytes) {
     proxy(one, other).dieAfter(bytes);
     proxy(other, one).dieAfter(bytes);
   }
 
-  /** How often the one has dialled the other. */
+  /** Returns the number of connection attempts in the given direction. */
   int dialled(int from, int to) {
     return proxy(from, to).dialled();
   }

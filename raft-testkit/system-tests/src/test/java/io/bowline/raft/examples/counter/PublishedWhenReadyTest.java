@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A name service that publishes a node when it is ready, as a headless service of Kubernetes does.
- * If ready means that the group serves, nobody is ever found; if it means that the process answers,
- * all is well.
+ * Imitates a Kubernetes headless service, which publishes a node's DNS name only once the node is
+ * ready. If readiness requires a serving group, startup deadlocks because the nodes cannot resolve
+ * each other. If it requires only a responsive process, the cluster forms.
  */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -35,7 +35,7 @@ class PublishedWhenReadyTest {
   private static final String PROCESS = "";
   private static final String GROUP = CounterMain.GROUP.value();
 
-  /** Long enough for a cluster that can find itself. */
+  /** A cluster that has not formed within this time is considered deadlocked. */
   private static final Duration STUCK = Duration.ofSeconds(20);
 
   @BeforeEach
@@ -43,7 +43,7 @@ class PublishedWhenReadyTest {
     assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
   }
 
-  /** Asks each node's health service, from outside. */
+  /** A readiness probe that calls each node's gRPC health service. */
   private static final class Probe implements AutoCloseable {
     private final List<ManagedChannel> channels = new ArrayList<>();
 
@@ -66,7 +66,7 @@ class PublishedWhenReadyTest {
                 .getStatus()
             == ServingStatus.SERVING;
       } catch (StatusRuntimeException e) {
-        return false; // down, or it knows no such group
+        return false; // the node is down or has not opened the group
       }
     }
 
@@ -76,7 +76,10 @@ class PublishedWhenReadyTest {
     }
   }
 
-  /** Every node knows itself, and all that are ready by now; until a time, or all are ready. */
+  /**
+   * Publishes each node's name when it becomes ready, until all are ready or the timeout expires.
+   * Returns the ready nodes. A node can always resolve its own name.
+   */
   private static Set<Integer> publishReady(
       NamespaceNetwork network, Probe probe, String readiness, Duration patience) {
     Set<Integer> ready = new TreeSet<>();
@@ -118,16 +121,20 @@ class PublishedWhenReadyTest {
       tellAll(network, Set.of());
       cluster.nodes.startAll();
 
-      assertThat(publishReady(network, probe, GROUP, STUCK)).as("ready by the group").isEmpty();
+      assertThat(publishReady(network, probe, GROUP, STUCK))
+          .as("nodes passing the group health check")
+          .isEmpty();
       assertThat(cluster.nodes.leader()).isEmpty();
 
       long begin = System.nanoTime();
-      assertThat(publishReady(network, probe, PROCESS, STUCK)).as("by the process").hasSize(3);
+      assertThat(publishReady(network, probe, PROCESS, STUCK))
+          .as("nodes passing the process health check")
+          .hasSize(3);
       cluster.awaitWhole();
       System.out.println(
-          "nobody ready in "
+          "group readiness: no node ready in "
               + STUCK
-              + " by the group; whole by the process after "
+              + "; process readiness: converged after "
               + Duration.ofNanos(System.nanoTime() - begin));
     }
   }
@@ -142,19 +149,24 @@ class PublishedWhenReadyTest {
       cluster.awaitWhole();
       cluster.nodes.killAll();
 
-      assertThat(startInTurn(cluster, probe, GROUP)).as("started, waiting for the group").isOne();
+      assertThat(startInTurn(cluster, probe, GROUP))
+          .as("nodes started with group readiness")
+          .isOne();
 
       cluster.nodes.killAll();
       long begin = System.nanoTime();
-      assertThat(startInTurn(cluster, probe, PROCESS)).as("waiting for the process").isEqualTo(3);
+      assertThat(startInTurn(cluster, probe, PROCESS))
+          .as("nodes started with process readiness")
+          .isEqualTo(3);
       cluster.awaitWhole();
       System.out.println(
-          "rolling start: stops at the first by the group, whole by the process after "
+          "ordered start blocks with group readiness; with process readiness it "
+              + "converged after "
               + Duration.ofNanos(System.nanoTime() - begin));
     }
   }
 
-  /** Each when the one before is ready; how many were started. */
+  /** Starts each node once the previous one is ready. Returns the number of nodes started. */
   private static int startInTurn(ChaosCluster cluster, Probe probe, String readiness)
       throws IOException {
     for (int node = 0; node < ChaosCluster.SIZE; node++) {

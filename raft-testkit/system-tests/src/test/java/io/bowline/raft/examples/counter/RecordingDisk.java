@@ -17,9 +17,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk that writes down, when an fsync of a log file has returned and before anybody is told,
- * which entries it made durable and when: a line {@code nanoTime term:first-last ...}. The lines
- * are in the page cache before the fsync counts for anything, so they outlive a kill -9.
+ * A disk that records which log entries each fsync made durable, as a line {@code nanoTime
+ * term:first-last ...}. The line is written after the fsync returns and before the caller is
+ * notified. It is then in the page cache, so it survives SIGKILL.
  */
 final class RecordingDisk extends ForwardingDisk {
   private final FileChannel records;
@@ -39,7 +39,7 @@ final class RecordingDisk extends ForwardingDisk {
     return new RecordedFile(file);
   }
 
-  /** The runs of terms among the frames in these bytes, as {@code term:first-last}. */
+  /** Lists the log entries in the bytes as index ranges of the form {@code term:first-last}. */
   static String runs(byte[] written) {
     StringBuilder runs = new StringBuilder();
     CRC32C crc = new CRC32C();
@@ -49,7 +49,7 @@ final class RecordingDisk extends ForwardingDisk {
     int at = 0;
     while (at + Frame.HEADER_BYTES <= written.length) {
       if (!Frame.headerIsValid(written, at, written.length, crc)) {
-        at++; // a block's header, or the zeros behind a block
+        at++; // skip block headers and zero padding
         continue;
       }
       long index = Frame.index(written, at);
@@ -69,7 +69,7 @@ final class RecordingDisk extends ForwardingDisk {
     return runs.toString();
   }
 
-  /** Keeps what was written since the last fsync. One thread writes a file. */
+  /** Keeps a copy of the bytes written since the last fsync. Each file has a single writer. */
   private final class RecordedFile extends ForwardingDiskFile {
     private final ByteArrayOutputStream unsynced = new ByteArrayOutputStream();
 
@@ -84,7 +84,7 @@ final class RecordingDisk extends ForwardingDisk {
       copy.get(bytes);
       super.write(source, position);
       synchronized (unsynced) {
-        if (bytes.length > 0 && !isZero(bytes)) { // zeros written ahead hold no entry
+        if (bytes.length > 0 && !isZero(bytes)) { // preallocated zeros contain no entries
           unsynced.write(bytes, 0, bytes.length);
         }
       }

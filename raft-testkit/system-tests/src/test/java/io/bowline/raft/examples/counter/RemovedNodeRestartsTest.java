@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A supervisor that nobody has told starts a removed node again and again, as a founder. */
+/** Repeatedly restarts a removed node with its original flags, as a process supervisor would. */
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class RemovedNodeRestartsTest {
@@ -27,7 +27,7 @@ class RemovedNodeRestartsTest {
       int leader = cluster.leader();
       int removed = (leader + 1) % ChangingCluster.FOUNDERS;
       int other = (leader + 2) % ChangingCluster.FOUNDERS;
-      cluster.nodes.process(removed).kill(); // it does not hear of it
+      cluster.nodes.process(removed).kill(); // so that the node misses its own removal
       cluster.wish("remove " + cluster.nodes.name(removed));
       Report before = cluster.report(leader);
       String index = before.text("members");
@@ -46,7 +46,7 @@ class RemovedNodeRestartsTest {
           .filteredOn(line -> line.contains("was removed from group counters at index " + index))
           .hasSize(STARTS);
       assertThat(log(cluster, leader).size() + log(cluster, other).size() - linesBefore)
-          .as("lines that both peers have logged")
+          .as("new log lines on the two remaining members")
           .isLessThan(STARTS);
     }
   }

@@ -11,13 +11,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A follower that is killed and started again and again does not move the leader. */
+/** Tests that repeatedly killing and restarting a follower does not change the leader. */
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class RestartedFollowerTest {
   private static final long[] PAUSES_MILLIS = {100, 1_000, 5_000};
 
-  /** Without a quorum a leader gives up after twice the election timeout: health.md. */
+  /** A leader steps down after two election timeouts without contact with a quorum. */
   private static final Duration GIVES_UP = ChaosCluster.ELECTION_TIMEOUT.multipliedBy(2);
 
   @Test
@@ -32,7 +32,7 @@ class RestartedFollowerTest {
             restart(cluster, follower, PAUSES_MILLIS[round % PAUSES_MILLIS.length]).toMillis());
         assertThat(cluster.term(leader)).as("term after restart %s", round).isEqualTo(term);
       }
-      System.out.println("restarted, followed after ms: " + followed + ", term unchanged");
+      System.out.println("catch-up times after restart (ms): " + followed + ", term unchanged");
     }
   }
 
@@ -59,11 +59,14 @@ class RestartedFollowerTest {
         long moved = cluster.term(cluster.awaitLeader()) - term;
         rounds.add(without.toMillis() + " ms " + moved);
         if (without.compareTo(GIVES_UP) < 0) {
-          assertThat(moved).as("terms after %s without a quorum", without).isZero();
+          assertThat(moved).as("term increase after %s without a quorum", without).isZero();
         }
-        assertThat(moved).as("terms after %s without a quorum", without).isLessThanOrEqualTo(2);
+        assertThat(moved)
+            .as("term increase after %s without a quorum", without)
+            .isLessThanOrEqualTo(2);
       }
-      System.out.println("restarted with the third down, time until it followed, terms: " + rounds);
+      System.out.println(
+          "restarts with the third node down (catch-up time, term increase): " + rounds);
     }
   }
 
@@ -85,11 +88,11 @@ class RestartedFollowerTest {
         followed.add(cluster.awaitFollowing(follower, ChaosCluster.PATIENCE).toMillis());
         assertThat(cluster.term(leader)).as("term after start %s", round).isEqualTo(term);
       }
-      System.out.println("refused for 1.9 s after its start, followed after ms: " + followed);
+      System.out.println("catch-up times after refusing connections for 1.9 s (ms): " + followed);
     }
   }
 
-  /** Kills it, starts it again after a pause; how long it took from the start until it followed. */
+  /** Kills the node, restarts it after a pause, and returns how long it then took to catch up. */
   private static Duration restart(ChaosCluster cluster, int node, long pauseMillis)
       throws Exception {
     cluster.nodes.process(node).kill();

@@ -13,7 +13,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A leader that is back before its followers miss it does not keep them from electing another. */
+/**
+ * Tests that a leader that restarts within the election timeout does not delay the next election.
+ */
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class RestartedLeaderTest {
@@ -22,7 +24,7 @@ class RestartedLeaderTest {
 
   @Test
   void theNextLeaderComesInTimeWhateverThePauseOfAQuietGroup() throws Exception {
-    Resumption resumption = new Resumption("next leader of a quiet group");
+    Resumption resumption = new Resumption("failover time of an idle group");
     try (ChaosCluster cluster = new ChaosCluster("restarted-leader", "real")) {
       restartLeaders(cluster, resumption);
     }
@@ -31,7 +33,7 @@ class RestartedLeaderTest {
 
   @Test
   void theNextLeaderComesInTimeWhateverThePauseUnderLoad() throws Exception {
-    Resumption resumption = new Resumption("next leader under load");
+    Resumption resumption = new Resumption("failover time under load");
     CounterHistory history = new CounterHistory();
     try (ChaosCluster cluster = new ChaosCluster("restarted-loaded", "real");
         Increments load =
@@ -76,7 +78,7 @@ class RestartedLeaderTest {
         .until(
             () ->
                 IntStream.range(0, ChaosCluster.SIZE)
-                    .filter(node -> node != leader) // its answer waits for its process to start
+                    .filter(node -> node != leader) // polling it would block during JVM startup
                     .anyMatch(node -> hasLeader(cluster, node, term)));
     Duration gap = Duration.ofNanos(System.nanoTime() - killed);
     starter.join();

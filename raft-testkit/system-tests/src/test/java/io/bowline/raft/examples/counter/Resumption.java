@@ -7,11 +7,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** The gaps in a cluster's service, over some rounds: 2t in the median of ten, 4t at worst. */
+/**
+ * Collects outage durations and checks that the median is at most two election timeouts and the
+ * maximum at most four.
+ */
 final class Resumption {
   /**
-   * One election in some twenty is split and takes another timeout (§5.2): the median of fewer
-   * rounds says what was drawn, and not what the cluster does.
+   * About one election in twenty has a split vote and needs another timeout (Raft paper, section
+   * 5.2), so the median of fewer rounds is too noisy to check.
    */
   private static final int ROUNDS_OF_A_MEDIAN = 10;
 

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A transport that reaches its peers by detours, through a proxy for each, and is listened to. */
+/** A transport wrapper that connects to peers through proxies and monitors inbound messages. */
 final class RoutedTransport implements Transport {
   private final Transport transport;
   private final Map<NodeId, String> routes;

@@ -12,19 +12,23 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The link to one follower dies young, again and again: it costs little and is over soon. */
+/**
+ * Repeatedly breaks connections to a follower just after they open. Reconnects and logging must
+ * stay bounded, and the follower must catch up soon after the fault ends.
+ */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ShortLivedLinkTest {
-  /** Enough for the hellos, not for what follows them. */
+  /** Enough for the handshake, but not for the messages after it. */
   private static final long FEW_BYTES = 300;
 
   /**
-   * Two connections, each way, at most once in the longest pause, and once when the other dials.
+   * There are two connections in each direction. Each is retried at most once per maximum backoff,
+   * plus once when the peer connects.
    */
   private static final double MAX_ATTEMPTS_A_SECOND = 8;
 
-  /** The longest pause between attempts is 2 s; then hellos, a probe, and what was missed. */
+  /** Allows for the maximum backoff of 2 s, the handshake, a log probe and the missed entries. */
   private static final Duration SOON = Duration.ofSeconds(5);
 
   @Test
@@ -38,7 +42,7 @@ class ShortLivedLinkTest {
       long begin = System.nanoTime();
       long linesBefore = lines(cluster, leader);
       network.dieAfter(leader, follower, FEW_BYTES);
-      BadTimes.pass(Duration.ofSeconds(10)); // pauses have grown by now
+      BadTimes.pass(Duration.ofSeconds(10)); // let the backoff reach its maximum
 
       int before = network.dialled(leader, follower) + network.dialled(follower, leader);
       long since = System.nanoTime();
@@ -52,15 +56,18 @@ class ShortLivedLinkTest {
       Duration back = cluster.awaitFollowing(follower, ChaosCluster.PATIENCE);
 
       System.out.printf(
-          "connections that die young: %.1f attempts/s, leader %.2f CPU, %d log lines, followed"
-              + " again after %d ms%n",
+          "short-lived connections: %.1f attempts/s, leader %.2f CPU, %d log lines,"
+              + " caught up"
+              + " after %d ms%n",
           attempts / seconds, used, lines, back.toMillis());
-      assertThat(attempts / seconds).as("attempts a second").isLessThan(MAX_ATTEMPTS_A_SECOND);
+      assertThat(attempts / seconds)
+          .as("connection attempts per second")
+          .isLessThan(MAX_ATTEMPTS_A_SECOND);
       assertThat(attempts).as("attempts").isPositive();
       assertThat(lines).as("lines of the leader's log").isLessThan(60);
       assertThat(cluster.term(leader)).as("term").isEqualTo(term);
       assertThat(writes.failedSince(begin)).as("writes that failed").isZero();
-      assertThat(back).as("until it followed").isLessThan(SOON);
+      assertThat(back).as("catch-up time").isLessThan(SOON);
     }
   }
 
@@ -94,13 +101,13 @@ class ShortLivedLinkTest {
               .plus(cluster.awaitFollowing(follower, ChaosCluster.PATIENCE));
 
       System.out.printf(
-          "damaged frames: %.1f/s, %.1f attempts/s, followed again after %d ms%n",
+          "corrupt frames: %.1f/s, %.1f attempts/s, caught up after %d ms%n",
           damaged, attempts, back.toMillis());
-      assertThat(damaged).as("damaged frames a second").isBetween(0.1, 4.0);
-      assertThat(attempts).as("attempts a second").isLessThan(4);
+      assertThat(damaged).as("corrupt frames per second").isBetween(0.1, 4.0);
+      assertThat(attempts).as("connection attempts per second").isLessThan(4);
       assertThat(cluster.term(leader)).as("term").isEqualTo(term);
       assertThat(writes.failedSince(begin)).as("writes that failed").isZero();
-      assertThat(back).as("until it followed").isLessThan(SOON);
+      assertThat(back).as("catch-up time").isLessThan(SOON);
     }
   }
 

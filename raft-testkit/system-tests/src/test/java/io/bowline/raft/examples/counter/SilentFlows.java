@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** TCP connections of a network namespace over which nothing passes, as {@code ss} shows them. */
+/** Finds idle TCP connections in a network namespace by parsing the output of {@code ss}. */
 final class SilentFlows {
   record Flow(int localPort, int remotePort) {}
 
@@ -17,7 +17,7 @@ final class SilentFlows {
 
   private SilentFlows() {}
 
-  /** Those to addresses of that net, over which nothing has come for so long. */
+  /** Lists the connections to the subnet that have received nothing for at least the given time. */
   static List<Flow> at(String namespace, String net, Duration silence) throws IOException {
     Process ss =
         new ProcessBuilder("ip", "netns", "exec", namespace, "ss", "-tniOH", "state", "all")

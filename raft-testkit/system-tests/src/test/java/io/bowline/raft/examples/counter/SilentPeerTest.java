@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * One peer is a black hole: what is sent to it is lost, connects and look-ups hang. The others go
- * on as if it were not: heartbeats come, the leader stays, and writes take as long as before.
+ * Blackholes one peer, so that packets to it are lost and connection attempts and DNS lookups hang.
+ * Heartbeats, leadership and write latency on the other nodes must be unaffected.
  */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -29,7 +29,7 @@ class SilentPeerTest {
   /** Twice the default heartbeat interval. */
   private static final long MAX_GAP_MILLIS = 200;
 
-  /** What the clock of a busy machine adds to a p99 that is unchanged. */
+  /** Tolerance for scheduling noise when comparing p99 latencies. */
   private static final Duration SLACK = Duration.ofMillis(20);
 
   @BeforeEach
@@ -68,7 +68,7 @@ class SilentPeerTest {
         });
   }
 
-  /** What is done to a network before its nodes start for the second time. */
+  /** A fault injected into the network before the nodes restart. */
   @FunctionalInterface
   private interface Harm {
     void to(NamespaceNetwork network) throws IOException;
@@ -93,7 +93,7 @@ class SilentPeerTest {
       List<String> others = network.addresses().subList(0, silent);
       await().atMost(ChaosCluster.PATIENCE).until(() -> cluster.nodes.leader().isPresent());
       try (PacedWrites writes = new PacedWrites(others)) {
-        p99(writes, QUIET); // JVMs that have just started
+        p99(writes, QUIET); // warm up the restarted JVMs
         assertUnnoticed(cluster, writes, silent, p99(writes, QUIET));
       }
     }
@@ -129,13 +129,13 @@ class SilentPeerTest {
     figures.put("p99 during", during);
     figures.put("heartbeats", heard.number("beats"));
     figures.put("longest gap ms", heard.number("gap"));
-    figures.put("longest standstills of both ms", stalls);
+    figures.put("sum of the longest leader and follower stalls ms", stalls);
     System.out.println("a silent peer: " + figures);
 
     assertThat(cluster.term(leader)).as("term").isEqualTo(term);
     assertThat(heard.number("beats")).as("heartbeats").isGreaterThan(100);
     assertThat(heard.number("gap"))
-        .as("longest gap, ms, beside the standstills of the two processes")
+        .as("longest heartbeat gap in ms, allowing for process stalls")
         .isLessThanOrEqualTo(MAX_GAP_MILLIS + stalls);
     assertThat(writes.countSince(begin)).as("writes").isGreaterThan(100);
     assertThat(writes.failedSince(begin)).as("writes that failed").isZero();

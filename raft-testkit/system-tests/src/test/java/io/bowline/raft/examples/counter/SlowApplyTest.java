@@ -12,14 +12,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** State machines that are slow or stuck, in processes with little heap. */
+/** Tests backpressure and memory use with slow or blocked state machines on small heaps. */
 @Tag("long")
 @Timeout(300)
 class SlowApplyTest {
   private static final long MIB = 1 << 20;
   private static final String FULL_LOAD = "callers=256 bytes=1024";
 
-  /** Over what a node keeps by its settings, which is full before the first look. */
+  /** Allowed variation in live heap. The bounded caches are already full at the first sample. */
   private static final long FLAT = 12 * MIB;
 
   @Test
@@ -48,10 +48,11 @@ class SlowApplyTest {
       cluster.ask(leader, "rest=1");
       double ratio = DoubleStream.of(sorted(ratios)).skip(2).findFirst().orElseThrow();
       System.out.printf(
-          "stuck follower: %.0f %% of the throughput (%s), %d commands behind, holds %s MiB%n",
+          "stuck follower: %.0f %% of baseline throughput (%s), %d commands behind,"
+              + " live heap %s MiB%n",
           100 * ratio, ratios, behind, mib(held));
 
-      assertThat(behind).as("KiB behind: more than the heap").isGreaterThan(32_000);
+      assertThat(behind).as("apply backlog in commands of 1 KiB").isGreaterThan(32_000);
       assertThat(ratio).isGreaterThanOrEqualTo(0.95);
       assertFlat(held);
       awaitEqual(cluster);
@@ -78,13 +79,18 @@ class SlowApplyTest {
       long millis = (System.nanoTime() - go) / 1_000_000;
       cluster.ask(leader, "rest=1");
       System.out.println(
-          "slow leader: holds " + mib(held) + " MiB, back after " + millis + " ms; " + slow);
+          "slow leader: live heap "
+              + mib(held)
+              + " MiB, recovered after "
+              + millis
+              + " ms; "
+              + slow);
 
       assertFlat(held);
       assertThat(slow.text("limit")).isEqualTo("applyBacklogMillis");
       assertThat(slow.number("overloaded")).isEqualTo(slow.number("refused")).isGreaterThan(50_000);
       assertThat(slow.number("committed")).isGreaterThan(100);
-      // a second of calls has come before anybody knows how slow it is; they are the last
+      // About one second of calls is admitted before the apply rate is known. Only those time out.
       assertThat(slow.number("mostPending")).isLessThan(12_000);
       assertThat(slow.number("unknown")).isLessThan(12_000).isEqualTo(settled.number("unknown"));
       assertThat(slow.number("pending")).isLessThan(600);
@@ -114,7 +120,8 @@ class SlowApplyTest {
       }
       await().atMost(Duration.ofSeconds(5)).until(() -> isTaken(cluster.ask(leader, "propose=1")));
       cluster.ask(leader, "rest=1");
-      System.out.println("all stuck: hold " + held.stream().map(SlowApplyTest::mib).toList());
+      System.out.println(
+          "all nodes stuck: live heap MiB " + held.stream().map(SlowApplyTest::mib).toList());
       System.out.println(stuck);
 
       held.forEach(SlowApplyTest::assertFlat);
@@ -141,10 +148,10 @@ class SlowApplyTest {
   private static void assertFlat(List<Long> held) {
     long least = held.stream().mapToLong(Long::longValue).min().orElseThrow();
     long most = held.stream().mapToLong(Long::longValue).max().orElseThrow();
-    assertThat(most - least).as("bytes held, over time: %s", held).isLessThan(FLAT);
+    assertThat(most - least).as("variation in live heap bytes: %s", held).isLessThan(FLAT);
   }
 
-  /** All have applied the same, and nothing has halted. */
+  /** Waits until all nodes have applied the same commands, asserting that none has halted. */
   private static void awaitEqual(TrialCluster cluster) {
     await()
         .atMost(TrialCluster.PATIENCE)

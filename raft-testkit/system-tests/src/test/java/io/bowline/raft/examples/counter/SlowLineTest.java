@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A slow line with a deep queue in front of it: a sender that fills the queue makes its own
- * heartbeats wait for seconds. They must come within an election timeout.
+ * Tests a slow link with a deep queue (bufferbloat). A leader that filled the queue would delay its
+ * own heartbeats by seconds; they must still arrive within the election timeout.
  */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -51,7 +51,10 @@ class SlowLineTest {
     assertThat(catchUp("by a snapshot", options).number("snapshot")).isPositive();
   }
 
-  /** An entry is one message, which no window cuts: here it is TCP that keeps the queue short. */
+  /**
+   * The replication window cannot split one entry, so this case relies on TCP congestion control to
+   * keep the queue short.
+   */
   @Test
   void anEntryOfFourMebibytesReachesBothFollowers() throws Exception {
     network.congestionControl("cubic");
@@ -60,7 +63,7 @@ class SlowLineTest {
       int leader = cluster.awaitLeader();
       long term = cluster.term(leader);
       write(
-          client, ENTRY_BYTES); // it has found the leader: the large one goes to no follower first
+          client, ENTRY_BYTES); // finds the leader, so the large command is not sent to a follower
       int[] followers = IntStream.range(0, ChaosCluster.SIZE).filter(n -> n != leader).toArray();
       for (int follower : followers) {
         network.throttle(follower, BYTES_PER_SECOND, QUEUE_SECONDS);
@@ -77,9 +80,9 @@ class SlowLineTest {
     }
   }
 
-  /** What the follower says of itself when it has caught up. */
+  /** Makes a follower catch up over a throttled link and returns its final status. */
   private Report catchUp(String how, List<String> options) throws Exception {
-    network.congestionControl("reno"); // only the leader's window keeps the queue short
+    network.congestionControl("reno"); // Reno fills the queue unless the leader limits itself
     try (ChaosCluster cluster = new ChaosCluster("slow-line", "real", network, node -> options);
         RaftClient<Command, List<Count>> client = client()) {
       cluster.nodes.startAll();
@@ -105,7 +108,7 @@ class SlowLineTest {
     }
   }
 
-  /** One that would have to be repeated would put twice as much on the line. */
+  /** Opens a client with a long attempt timeout, because a retry would double the traffic. */
   private RaftClient<Command, List<Count>> client() {
     return RaftClient.builder()
         .group(ClientCommands.GROUP)
@@ -125,7 +128,10 @@ class SlowLineTest {
     assertThat(outcome).isInstanceOf(Outcome.Committed.class);
   }
 
-  /** With a pre-vote one follower that hears nothing moves no term: its heartbeats tell more. */
+  /**
+   * Asserts that heartbeats kept arriving during catch-up. Checking the term is not enough, because
+   * pre-vote stops a follower that misses heartbeats from raising it.
+   */
   private static Report assertHeard(
       ChaosCluster cluster, int follower, String what, long beginNanos) {
     cluster.awaitFollowing(follower, ChaosCluster.PATIENCE.multipliedBy(2));
@@ -138,7 +144,9 @@ class SlowLineTest {
         BYTES_PER_SECOND >> 10,
         took.toMillis(),
         heard.number("gap"));
-    assertThat(took).as("the line is slow").isGreaterThan(Duration.ofSeconds(5));
+    assertThat(took)
+        .as("transfer time over the throttled link")
+        .isGreaterThan(Duration.ofSeconds(5));
     assertThat(heard.number("gap"))
         .as("longest time without a heartbeat, ms")
         .isLessThan(ChaosCluster.ELECTION_TIMEOUT.toMillis());

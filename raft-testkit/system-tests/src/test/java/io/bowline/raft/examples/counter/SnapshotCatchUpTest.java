@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Real processes under load: a node that was away for too long comes back by a snapshot, although
- * its connections break.
+ * Tests that a follower whose missing entries were compacted catches up from a snapshot, under load
+ * and despite connection resets and crashes.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
@@ -49,7 +49,7 @@ class SnapshotCatchUpTest {
         .until(() -> received(cluster, node) >= bytes);
   }
 
-  /** Where the session lives in this process's hands: the same question twice, the same answer. */
+  /** Sends an increment with a fixed sequence number, so a repeat must return the cached reply. */
   private static ClientReply.Done paid(ChaosCluster cluster, int node, long session)
       throws Exception {
     String address = cluster.nodes.addresses().get(node);
@@ -86,7 +86,7 @@ class SnapshotCatchUpTest {
 
         for (int other = 0; other < ChaosCluster.SIZE; other++) {
           if (other != away) {
-            network.dieAfter(other, away, STATE / 4); // three cuts of one transfer at least
+            network.dieAfter(other, away, STATE / 4); // at least three resets per transfer
           }
         }
         cluster.nodes.start(away);
@@ -135,7 +135,7 @@ class SnapshotCatchUpTest {
                         && !(refused.refusal() instanceof Refusal.Invalid)));
   }
 
-  /** Others lead no longer than they live. */
+  /** Kills and restarts leaders until the wanted node is elected. */
   private static void lead(ChaosCluster cluster, int wanted) throws IOException {
     for (int leader = cluster.awaitLeader(); leader != wanted; leader = cluster.awaitLeader()) {
       cluster.nodes.process(leader).kill();

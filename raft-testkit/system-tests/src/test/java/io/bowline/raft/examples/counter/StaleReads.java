@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One writer adds to a counter through the cluster, and reads of it go to one node only: a read
- * that is served must not return less than what was acknowledged before it was asked.
+ * Detects stale reads by polling one node while a writer increments the counter. A successful read
+ * must return at least the value that was acknowledged before the read was sent.
  */
 final class StaleReads implements AutoCloseable {
   static final String COUNTER = "fresh";
@@ -33,7 +33,9 @@ final class StaleReads implements AutoCloseable {
   private final ConcurrentLinkedQueue<Served> served = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<CompletableFuture<?>> open = new ConcurrentLinkedQueue<>();
 
-  /** {@code acknowledged} is kept at the highest value that the writer was told. */
+  /**
+   * Starts polling. The writer must keep {@code acknowledged} at its highest acknowledged value.
+   */
   StaleReads(String address, AtomicLong acknowledged, CounterHistory history) throws Exception {
     this.line = DirectLine.to(address, ChaosCluster.PATIENCE);
     this.acknowledged = acknowledged;
@@ -57,7 +59,7 @@ final class StaleReads implements AutoCloseable {
             }));
   }
 
-  /** Reads no more, waits for the last answers; every read that was served. */
+  /** Stops polling, waits for pending replies and returns all successful reads. */
   List<Served> stop() throws Exception {
     timer.shutdown();
     assertThat(timer.awaitTermination(5, TimeUnit.SECONDS)).isTrue();

@@ -35,7 +35,7 @@ final class SyncRecords {
     }
   }
 
-  /** The entries at this index, one for each term in which this node made one durable by then. */
+  /** Returns the entries at this index, one per term, that were durable by the given time. */
   List<EntryId> durableBy(long index, long nanos) {
     return nanosByIndexAndTerm.getOrDefault(index, Map.of()).entrySet().stream()
         .filter(entry -> entry.getValue() - nanos <= 0)

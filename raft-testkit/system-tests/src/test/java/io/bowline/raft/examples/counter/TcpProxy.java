@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * One link of a network: carries the connections that one node dials to another. While held it
- * delivers nothing, in neither direction, and keeps what it has: what a split looks like to TCP,
- * which sends it all again when the split heals.
+ * A fault-injecting proxy for the connections from one node to another. While on hold, it delays
+ * traffic in both directions without losing any. A partition looks the same to an application,
+ * because TCP retransmits after it heals. Thread-safe.
  */
 final class TcpProxy implements AutoCloseable {
   private final InetSocketAddress target;
@@ -32,32 +32,32 @@ final class TcpProxy implements AutoCloseable {
     daemon("accept", this::accept);
   }
 
-  /** Where the dialling node must go. */
+  /** Returns the address to connect to in place of the target. */
   String address() {
     return "127.0.0.1:" + listener.getLocalPort();
   }
 
-  /** From the return of this on nothing passes. */
+  /** Suspends forwarding. No bytes are forwarded after this method returns. */
   synchronized void hold() {
     held = true;
   }
 
-  /** New connections are refused. */
+  /** Resets new connections as soon as they are accepted. */
   void refuse() {
     refused = true;
   }
 
-  /** Connections are reset once they have carried so many bytes one way. */
+  /** Resets each connection once it has carried {@code bytes} bytes in either direction. */
   void dieAfter(long bytes) {
     life = bytes;
   }
 
-  /** How often somebody has connected. */
+  /** Returns the number of connection attempts so far. */
   int dialled() {
     return dialled.get();
   }
 
-  /** Delivers what was kept and goes on; connections live. */
+  /** Clears all faults and delivers the delayed bytes. */
   synchronized void release() {
     held = false;
     refused = false;
@@ -96,14 +96,14 @@ final class TcpProxy implements AutoCloseable {
     Socket far = new Socket();
     sockets.add(far);
     try {
-      awaitRelease(); // a SYN does not pass either
+      awaitRelease(); // a partition also delays connection setup
       far.connect(target, 1_000);
       near.setTcpNoDelay(true);
       far.setTcpNoDelay(true);
       daemon("back", () -> pump(far, near));
       pump(near, far);
     } catch (IOException e) {
-      drop(near, far); // nobody listens there
+      drop(near, far); // the target is not listening
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -123,16 +123,16 @@ final class TcpProxy implements AutoCloseable {
           reset(from, to);
         }
       }
-      awaitRelease(); // a FIN does not pass a split either
+      awaitRelease(); // a partition also delays the FIN
     } catch (IOException e) {
-      // one side is gone: the other learns it below
+      // One side has failed; both sockets are closed below.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     drop(from, to);
   }
 
-  /** Under the lock, so that nothing is on its way any more when {@link #hold} returns. */
+  /** Writes under the lock, so that no write is in progress when {@link #hold} returns. */
   private synchronized void deliver(OutputStream out, byte[] bytes, int length)
       throws IOException, InterruptedException {
     while (held && !closed) {
@@ -147,7 +147,7 @@ final class TcpProxy implements AutoCloseable {
     }
   }
 
-  /** Both ends are told that the connection is gone. */
+  /** Closes the sockets with a TCP RST. */
   private void reset(Socket... ends) throws IOException {
     for (Socket socket : ends) {
       sockets.remove(socket);
@@ -164,7 +164,7 @@ final class TcpProxy implements AutoCloseable {
       try {
         socket.close();
       } catch (IOException e) {
-        // it is closed, which is all that was wanted
+        // The socket is being discarded, so a failed close does not matter.
       }
     }
   }

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** SIGTERM ends the counter's own program in good order. */
+/** Tests that the counter server shuts down gracefully on SIGTERM. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class TerminatedLeaderTest {
   private static final List<String> FLAGS =
@@ -20,7 +20,7 @@ class TerminatedLeaderTest {
   void aLeaderHandsOverBeforeItsProcessEnds() throws IOException {
     try (ChangingCluster cluster = new ChangingCluster("terminated-leader", FLAGS)) {
       cluster.found();
-      cluster.wish("set sessions 77"); // it is committed: a successor is there
+      cluster.wish("set sessions 77"); // once this commits, a follower is up to date
       int old = cluster.leader();
       NodeProcess process = cluster.nodes.process(old);
 

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** Three {@link TrialNode}s in processes of their own, as small as a test wants them. */
+/** Three {@link TrialNode} processes with configurable memory and open file limits. */
 final class TrialCluster implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofSeconds(60);
   static final int SIZE = 3;
@@ -25,7 +25,7 @@ final class TrialCluster implements AutoCloseable {
   private volatile List<String> options = List.of();
   private volatile int descriptors;
 
-  /** On an empty directory; nothing is started. */
+  /** Wipes the cluster's directory and takes extra JVM flags. Starts no node. */
   TrialCluster(String name, String... more) throws IOException {
     Path directory = Path.of("target", "trial", name);
     LocalCluster.wipe(directory);
@@ -33,13 +33,13 @@ final class TrialCluster implements AutoCloseable {
     nodes = new LocalCluster(directory, SIZE, this::command);
   }
 
-  /** What processes that are started from now on are told. */
+  /** Sets the extra {@code name=value} arguments for nodes started after this call. */
   TrialCluster with(String... more) {
     options = List.of(more);
     return this;
   }
 
-  /** How many files processes that are started from now on may have open. */
+  /** Sets the open file limit for nodes started after this call. */
   TrialCluster withDescriptors(int most) {
     descriptors = most;
     return this;
@@ -65,27 +65,29 @@ final class TrialCluster implements AutoCloseable {
     return limited;
   }
 
-  /** Starts all and waits for a leader. */
+  /** Starts all nodes, waits for a leader and returns its number. */
   int startAll() throws IOException {
     nodes.startAll();
     return nodes.awaitLeader(PATIENCE);
   }
 
-  /** Lets a node do that; how it is then. */
+  /** Sends a control command to the node and returns its status. */
   Report ask(int node, String what) {
     return Report.parse(
         nodes
             .process(node)
             .ask(what, ANSWER)
             .orElseThrow(
-                () -> new AssertionError(nodes.name(node) + " is silent: " + nodes.log(node))));
+                () ->
+                    new AssertionError(
+                        nodes.name(node) + " did not respond: see " + nodes.log(node))));
   }
 
   Report report(int node) {
     return ask(node, "status=1");
   }
 
-  /** Waits until a node has applied at least so many commands. */
+  /** Waits until the node has applied at least the given number of commands. */
   void awaitApplied(int node, long commands) {
     await()
         .atMost(PATIENCE)
@@ -93,12 +95,12 @@ final class TrialCluster implements AutoCloseable {
         .until(() -> report(node).number("applied") >= commands);
   }
 
-  /** Bytes of the heap that are held, by number of node. */
+  /** Returns the node's heap usage in bytes after a full GC. */
   long held(int node) {
     return ask(node, "gc=1").number("heap");
   }
 
-  /** How many commands a second that node's own load has had committed. */
+  /** Measures the commits per second of the node's load generator over the given time. */
   double rateOf(int node, Duration time) {
     long before = report(node).number("committed");
     long started = System.nanoTime();
@@ -107,7 +109,7 @@ final class TrialCluster implements AutoCloseable {
     return (after - before) * 1e9 / (System.nanoTime() - started);
   }
 
-  /** Lets them work for so long. */
+  /** Blocks for the given time while the nodes keep running. */
   static void rest(Duration time) {
     long end = System.nanoTime() + time.toNanos();
     while (System.nanoTime() - end < 0) {

@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Proposes to the node of this process and counts how each call ended. Callers either wait for an
- * outcome before they ask again, or ask at a rate whatever becomes of what they asked.
+ * Proposes commands to the node in this process and counts the outcomes. It runs either closed-loop
+ * (each caller waits for its outcome) or open-loop (at a fixed rate).
  */
 final class TrialLoad implements AutoCloseable {
   private static final long TICK_MILLIS = 2;
@@ -47,7 +47,7 @@ final class TrialLoad implements AutoCloseable {
     this.timeoutNanos = timeoutNanos;
   }
 
-  /** So many callers, each with one call of so many bytes at a time. */
+  /** Starts {@code count} callers, each keeping one command of the given size in flight. */
   void callers(int count, int bytes) {
     int mine = round.incrementAndGet();
     Command add = command(bytes);
@@ -79,7 +79,7 @@ final class TrialLoad implements AutoCloseable {
     }
   }
 
-  /** So many calls a second. */
+  /** Starts proposing commands of the given size at a fixed rate. */
   void rate(int perSecond, int bytes) {
     int mine = round.incrementAndGet();
     Command add = command(bytes);
@@ -98,7 +98,7 @@ final class TrialLoad implements AutoCloseable {
             TimeUnit.MILLISECONDS);
   }
 
-  /** No new calls. */
+  /** Stops proposing. Calls in flight still complete. */
   void rest() {
     round.incrementAndGet();
   }
@@ -140,7 +140,7 @@ final class TrialLoad implements AutoCloseable {
     return false;
   }
 
-  /** For the report. */
+  /** Returns the outcome counts as {@code name=value} pairs for the node's status line. */
   String report() {
     return " sent="
         + sent

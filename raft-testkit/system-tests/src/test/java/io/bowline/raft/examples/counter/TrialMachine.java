@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Sums by the first word of a name, whose rest only makes a command as long as a test wants it. It
- * takes as long for each command as it is told, or waits until it is let go.
+ * A counter state machine that tests can slow down or block. Only the first word of a command's
+ * name identifies the counter; the remainder is padding.
  */
 final class TrialMachine implements StateMachine<Command, List<Count>> {
   private static final long POLL_NANOS = 1_000_000;
@@ -24,12 +24,14 @@ final class TrialMachine implements StateMachine<Command, List<Count>> {
   private final AtomicLong applied = new AtomicLong();
   private long owedNanos;
 
-  /** How many commands it has applied. */
+  /** Returns the number of applied commands. */
   long applied() {
     return applied.get();
   }
 
-  /** {@code block}, {@code go}, or the nanoseconds that each command takes. */
+  /**
+   * Sets the mode: {@code block}, {@code go} (full speed), or a delay per command in nanoseconds.
+   */
   void behave(String how) {
     blocked = how.equals("block");
     nanosEach = Character.isDigit(how.charAt(0)) ? Long.parseLong(how) : 0;
@@ -49,7 +51,7 @@ final class TrialMachine implements StateMachine<Command, List<Count>> {
     }
   }
 
-  /** A nap takes longer than a short command would: many short ones share one. */
+  /** Accumulates short delays into one pause, because parking is too coarse for each one alone. */
   private void work() {
     owedNanos += nanosEach;
     while (owedNanos >= OWED_NANOS && nanosEach > 0) {

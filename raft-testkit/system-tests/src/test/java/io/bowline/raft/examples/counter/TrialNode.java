@@ -26,10 +26,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A node in a process of its own that does what its parent asks in a line of {@code name=value}:
- * how its state machine behaves, what load it makes, when it collects garbage. It answers each with
- * how it is. Its arguments: node, data, nodes, and where a test differs from the defaults apply,
- * segment, timeout (ms) and resume.
+ * Main class of a node for stress tests. The parent sends lines of {@code name=value} pairs to
+ * throttle the state machine, generate load or trigger a GC, and receives the node's status in
+ * reply.
+ *
+ * <p>Required arguments are node, data and nodes. Optional arguments are apply, segment (bytes),
+ * timeout (milliseconds) and resume.
  */
 final class TrialNode implements RaftListener {
   private final TrialMachine machine = new TrialMachine();
@@ -115,7 +117,7 @@ final class TrialNode implements RaftListener {
       load.rest();
     }
     if (question.number("gc") > 0) {
-      System.gc(); // what is left is what somebody holds
+      System.gc(); // so that the reported heap contains only live objects
     }
     String call = "";
     if (question.number("propose") > 0) {

@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The leader's machine is gone without a word under an open load: no connection is reset, so only
- * the election timeout tells. Prints a table. {@code -Dbowline.rate} is the writes a second, {@code
- * -Dbowline.rounds} how often.
+ * Unplugs the leader under open-loop load and prints the failover times. No connection is reset, so
+ * followers detect the failure only by election timeout. {@code -Dbowline.rate} sets the writes per
+ * second and {@code -Dbowline.rounds} the number of failovers.
  */
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
@@ -55,7 +55,8 @@ class VanishedLeaderTest {
       }
       load.endAndCheck();
     }
-    // the followers' timers run from the last message, which is a little before the last answer
+    // The gap can be slightly under one timeout, because election timers start at the leader's
+    // last message, shortly before its last reply to a client.
     Duration least = TIMEOUT.multipliedBy(9).dividedBy(10);
     assertThat(gaps).allSatisfy(gap -> assertThat(gap).isBetween(least, TIMEOUT.multipliedBy(2)));
   }
