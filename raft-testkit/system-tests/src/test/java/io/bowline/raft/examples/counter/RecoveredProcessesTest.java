@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Two dead of three, and recover on the last: the walk of docs/operations/recover.md. */
+/** Runs the disaster recovery procedure on the survivor after two of three nodes are lost. */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class RecoveredProcessesTest {
