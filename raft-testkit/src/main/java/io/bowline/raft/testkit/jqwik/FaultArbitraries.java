@@ -19,9 +19,11 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.RandomDistribution;
 
 /**
- * Each kind of fault as an arbitrary: which nodes it strikes and how hard. They shrink towards
- * {@code n1}, few nodes, both directions and little strength. For how long a fault lasts is said by
- * the schedule, but for those that know it themselves.
+ * Provides a jqwik arbitrary for each kind of fault. Each arbitrary chooses the affected nodes and
+ * the severity.
+ *
+ * <p>Faults shrink towards node {@code n1}, fewer nodes, both directions and lower severity. The
+ * schedule sets the duration of a fault, unless the fault has its own duration, as a pause does.
  */
 public final class FaultArbitraries {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -31,7 +33,16 @@ public final class FaultArbitraries {
 
   FaultArbitraries(int nodes, int clients) {
     if (nodes < 1 || nodes > RunPlan.MAX_NODES || clients < 1 || clients > RunPlan.MAX_CLIENTS) {
-      throw new IllegalArgumentException("faults of " + nodes + " nodes, " + clients + " clients");
+      throw new IllegalArgumentException(
+          "nodes must be 1 to "
+              + RunPlan.MAX_NODES
+              + " and clients 1 to "
+              + RunPlan.MAX_CLIENTS
+              + ", got "
+              + nodes
+              + " nodes, "
+              + clients
+              + " clients");
     }
     this.nodes = nodes;
     this.clients = clients;
@@ -61,12 +72,12 @@ public final class FaultArbitraries {
     return Arbitraries.integers().between(1, most).map(some -> some / 100.0);
   }
 
-  /** Of each sector that was not synced: none survives, half of them, all. */
+  /** Generates the probability that an unsynced sector survives a power cut. */
   private static Arbitrary<Double> survival() {
     return Arbitraries.of(0.0, 0.5, 1.0);
   }
 
-  /** How many changes to the disk a process may still do. */
+  /** Generates the number of disk mutations until a process crashes. */
   private static Arbitrary<Integer> changes() {
     return Arbitraries.integers().between(1, 20);
   }
@@ -75,167 +86,194 @@ public final class FaultArbitraries {
     return Arbitraries.longs().between(0, Integer.MAX_VALUE).dontShrink();
   }
 
-  // ---- the network
+  // ---- Network faults
 
-  /** One node is cut off from all others and from clients. */
+  /** Generates faults that disconnect one node from all other nodes and from the clients. */
   public Arbitrary<Fault> isolations() {
     return node().map(NetworkFault.Isolate::new);
   }
 
-  /** Some nodes are cut off from the others and from clients, in both directions or in one. */
+  /**
+   * Generates partitions that separate some nodes from the other nodes and the clients, in one or
+   * both directions.
+   */
   public Arbitrary<Fault> partitions() {
     return Combinators.combine(side(), Arbitraries.of(0, 1, 2))
         .as((side, way) -> new NetworkFault.Partition(side, way != 2, way != 1));
   }
 
-  /** Two sides that both see one node in the middle, and not each other. */
+  /**
+   * Generates partitions in which the two sides cannot reach each other, but both reach one bridge
+   * node.
+   */
   public Arbitrary<Fault> bridges() {
     return Combinators.combine(node(), side()).as(NetworkFault.Bridge::new);
   }
 
-  /** Paths of some nodes are clogged one after the other and opened in another order. */
+  /**
+   * Generates faults that block the network paths of some nodes one by one, then unblock them in a
+   * different order.
+   */
   public Arbitrary<Fault> flappings() {
     return Combinators.combine(side(), nanos(50, 1_000), order()).as(NetworkFault.Swizzle::new);
   }
 
-  /** One path takes 5 to 50 times as long, in one direction. */
+  /** Generates faults that multiply the latency from one node to another by 5 to 50. */
   public Arbitrary<Fault> slowPaths() {
     return Combinators.combine(node(), node(), Arbitraries.integers().between(5, 50))
         .as(NetworkFault.SlowPath::new);
   }
 
-  /** What one node sends to another vanishes and nothing tells; then the connection is reset. */
+  /**
+   * Generates faults that silently drop the traffic from one node to another, then reset the
+   * connection.
+   */
   public Arbitrary<Fault> halfOpenConnections() {
     return Combinators.combine(node(), node()).as(NetworkFault.HalfOpen::new);
   }
 
-  /** Nobody can open a new connection to a node. */
+  /** Generates faults that make a node refuse new connections. */
   public Arbitrary<Fault> refusedConnections() {
     return node().map(NetworkFault.Refusing::new);
   }
 
-  /** What a node sends arrives when it is over. */
+  /** Generates faults that delay a node's outgoing messages until the fault ends. */
   public Arbitrary<Fault> heldMessages() {
     return node().map(NetworkFault.Held::new);
   }
 
-  /** A node's transport drops 1 to 100 % of what it is given; its connections live. */
+  /**
+   * Generates faults in which a node's transport drops 1% to 100% of outgoing messages while its
+   * connections stay open.
+   */
   public Arbitrary<Fault> failingSends() {
     return Combinators.combine(node(), percent(100)).as(NetworkFault.SendsFail::new);
   }
 
-  /** Each message is lost with 1 to 30 %; only half of the seeds have a network that loses. */
+  /**
+   * Generates faults that drop each message with a probability of 1% to 30%. They affect only seeds
+   * that simulate a lossy network, which is half of all seeds.
+   */
   public Arbitrary<Fault> messageLoss() {
     return percent(30).map(NetworkFault.Loss::new);
   }
 
-  /** Each message comes twice with 1 to 30 %, on the same half of the seeds. */
+  /**
+   * Generates faults that duplicate each message with a probability of 1% to 30%. They affect only
+   * seeds that simulate a lossy network.
+   */
   public Arbitrary<Fault> duplicates() {
     return percent(30).map(NetworkFault.Duplicates::new);
   }
 
-  /** Each message comes again up to a minute later with 1 to 10 %, on the same half. */
+  /**
+   * Generates faults that redeliver each message up to a minute later, with a probability of 1% to
+   * 10%. They affect only seeds that simulate a lossy network.
+   */
   public Arbitrary<Fault> staleMessages() {
     return percent(10).map(NetworkFault.Stale::new);
   }
 
-  /** Each send breaks its connection with 0.1 to 2 %. */
+  /** Generates faults in which each send resets its connection with a probability of 0.1% to 2%. */
   public Arbitrary<Fault> resets() {
     return Arbitraries.integers().between(1, 20).map(some -> new NetworkFault.Resets(some / 1e3));
   }
 
-  /** Bits of a message flip with 0.1 to 2 %. */
+  /** Generates faults that flip bits in each message with a probability of 0.1% to 2%. */
   public Arbitrary<Fault> corruption() {
     return Arbitraries.integers()
         .between(1, 20)
         .map(some -> new NetworkFault.Corruption(some / 1e3));
   }
 
-  // ---- processes and machines
+  // ---- Process and machine faults
 
-  /** A process is killed, and started again when the fault is over. */
+  /** Generates faults that kill a process and restart it when the fault ends. */
   public Arbitrary<Fault> crashes() {
     return node().map(NodeFault.Crash::new);
   }
 
-  /** A process is killed around one of its next changes to the disk, in half of them by power. */
+  /**
+   * Generates faults that kill a process at one of its next 20 disk mutations, with or without a
+   * power cut.
+   */
   public Arbitrary<Fault> crashesInCalls() {
     Arbitrary<Double> kept = Arbitraries.of(Double.NaN, 0.0, 0.5, 1.0);
     return Combinators.combine(node(), changes(), kept).as(NodeFault.CrashInCall::new);
   }
 
-  /** A machine loses its power: what was not synced survives in part or not at all. */
+  /** Generates power cuts of one machine, which may lose some or all of its unsynced data. */
   public Arbitrary<Fault> powerCuts() {
     return Combinators.combine(node(), survival()).as(NodeFault.PowerCut::new);
   }
 
-  /** The power goes, comes back, and goes again in the recovery. */
+  /** Generates power cuts that are followed by a second power cut during recovery. */
   public Arbitrary<Fault> doublePowerCuts() {
     return Combinators.combine(node(), changes(), survival()).as(NodeFault.DoublePowerCut::new);
   }
 
-  /** All machines lose their power at one instant. */
+  /** Generates simultaneous power cuts of all machines. */
   public Arbitrary<Fault> powerCutsOfAll() {
     return survival().map(NodeFault.PowerCutOfAll::new);
   }
 
-  /** A process gets no turn for 0.05 to 8 s; its clock goes on. */
+  /** Generates faults that pause a process for 0.05 to 8 seconds while its clock keeps running. */
   public Arbitrary<Fault> pauses() {
     return Combinators.combine(node(), nanos(50, 8_000)).as(NodeFault.Pause::new);
   }
 
-  /** A node is closed in order, and opened again. */
+  /** Generates faults that shut a node down cleanly and then restart it. */
   public Arbitrary<Fault> stops() {
     return node().map(OperatorFault.Stop::new);
   }
 
-  /** Each node is closed and opened again, one after the other, 1 to 4 s apart. */
+  /** Generates rolling restarts of all nodes, 1 to 4 seconds apart. */
   public Arbitrary<Fault> rollingRestarts() {
     return nanos(1_000, 4_000).map(OperatorFault.RollingRestart::new);
   }
 
-  // ---- disks
+  // ---- Disk faults
 
-  /** A disk completes no force for 0.2 to 8 s. */
+  /** Generates faults that stall every fsync on one disk for 0.2 to 8 seconds. */
   public Arbitrary<Fault> slowDisks() {
     return Combinators.combine(node(), nanos(200, 8_000)).as(DiskFault.DiskStall::new);
   }
 
-  /** A disk's next force fails. */
+  /** Generates faults that fail the next fsync on one disk. */
   public Arbitrary<Fault> failedForces() {
     return node().map(DiskFault.ForceFailure::new);
   }
 
-  /** A disk's next write fails. */
+  /** Generates faults that fail the next write on one disk. */
   public Arbitrary<Fault> failedWrites() {
     return node().map(DiskFault.WriteFailure::new);
   }
 
-  /** A disk has no room, then it has again. */
+  /** Generates faults that leave one disk without free space until the fault ends. */
   public Arbitrary<Fault> fullDisks() {
     return node().map(DiskFault.DiskFull::new);
   }
 
-  // ---- clocks and clients
+  // ---- Clock and client faults
 
-  /** A clock runs 0.1 to 5 % too fast or too slow. */
+  /** Generates faults that make one clock run 0.1% to 5% fast or slow. */
   public Arbitrary<Fault> clockRates() {
     return Combinators.combine(
             node(), Arbitraries.longs().between(1, 50), Arbitraries.of(1_000L, -1_000L))
         .as((id, permille, way) -> new ClockFault.ClockRate(id, permille * way));
   }
 
-  /** A machine is suspended for 1 to 15 s: its clock stands still too. */
+  /** Generates faults that suspend a machine, including its clock, for 1 to 15 seconds. */
   public Arbitrary<Fault> suspensions() {
     return Combinators.combine(node(), nanos(1_000, 15_000)).as(ClockFault.Suspend::new);
   }
 
-  /** A client is killed, and comes back as another one. */
+  /** Generates faults that kill a client and restart it with a new identity. */
   public Arbitrary<Fault> clientCrashes() {
     return client().map(ClientFault.ClientCrash::new);
   }
 
-  /** A client gets no turn for 0.05 to 5 s. */
+  /** Generates faults that pause a client for 0.05 to 5 seconds. */
   public Arbitrary<Fault> clientPauses() {
     return Combinators.combine(client(), nanos(50, 5_000)).as(ClientFault.ClientPause::new);
   }
@@ -244,9 +282,9 @@ public final class FaultArbitraries {
     return Arbitraries.integers().between(0, clients - 1);
   }
 
-  // ---- several
+  // ---- All kinds combined
 
-  /** Any of the above, all kinds alike likely. */
+  /** Generates every kind of fault in this class with equal probability. */
   public Arbitrary<Fault> any() {
     return Arbitraries.oneOf(
         List.of(

@@ -11,8 +11,10 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.arbitraries.ArbitraryDecorator;
 
 /**
- * Schedules of faults: up to six within ten seconds, each for 0.1 to 5 s, unless said otherwise.
- * Immutable; times are drawn in whole milliseconds, so that a shrunk one reads well.
+ * Generates fault schedules. By default a schedule has up to six faults, which start within ten
+ * seconds and last 0.1 to 5 seconds each.
+ *
+ * <p>Immutable. Times are whole milliseconds, so that a shrunk schedule is easy to read.
  */
 public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedule> {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -37,10 +39,19 @@ public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedu
       int most) {
     if (shortest.isNegative() || longest.compareTo(shortest) < 0 || within.isNegative()) {
       throw new IllegalArgumentException(
-          "faults last " + shortest + " to " + longest + " and strike within " + within);
+          "durations must be non-negative with minimum <= maximum, got faults lasting "
+              + shortest
+              + " to "
+              + longest
+              + " and starting within "
+              + within);
     }
     if (fewest < 0 || most < fewest) {
-      throw new IllegalArgumentException(fewest + " to " + most + " faults are none");
+      throw new IllegalArgumentException(
+          "the fault count must be non-negative with minimum <= maximum, got "
+              + fewest
+              + " to "
+              + most);
     }
     this.fault = fault;
     this.within = within;
@@ -50,23 +61,32 @@ public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedu
     this.most = most;
   }
 
-  /** They strike in that time from the beginning of the run on. */
+  /**
+   * Returns a copy whose faults start at most {@code time} after the run begins.
+   *
+   * @throws IllegalArgumentException if the time is negative
+   */
   public FaultScheduleArbitrary within(Duration time) {
     return new FaultScheduleArbitrary(fault, time, shortest, longest, fewest, most);
   }
 
-  /** Each lasts so long, in ms. A fault that knows its own length, such as a pause, keeps it. */
+  /**
+   * Returns a copy whose fault durations lie in the given range, truncated to milliseconds. A fault
+   * that has its own duration, such as a pause, keeps it.
+   *
+   * @throws IllegalArgumentException if the minimum is negative or exceeds the maximum
+   */
   public FaultScheduleArbitrary lasting(Duration least, Duration longestTime) {
     return new FaultScheduleArbitrary(fault, within, least, longestTime, fewest, most);
   }
 
-  /** At least so many faults. */
+  /** Returns a copy that generates at least {@code count} faults, raising the maximum if needed. */
   public FaultScheduleArbitrary atLeast(int count) {
     return new FaultScheduleArbitrary(
         fault, within, shortest, longest, count, Math.max(count, most));
   }
 
-  /** At most so many faults. */
+  /** Returns a copy that generates at most {@code count} faults, lowering the minimum if needed. */
   public FaultScheduleArbitrary atMost(int count) {
     return new FaultScheduleArbitrary(
         fault, within, shortest, longest, Math.min(fewest, count), count);

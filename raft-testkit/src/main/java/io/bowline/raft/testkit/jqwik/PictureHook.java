@@ -15,16 +15,16 @@ import net.jqwik.api.lifecycle.TryExecutionResult;
 import net.jqwik.api.lifecycle.TryExecutor;
 import net.jqwik.api.lifecycle.TryLifecycleContext;
 
-/** Does what {@link Pictured} says; made by jqwik and by nobody else. */
+/** The jqwik lifecycle hook that implements {@link Pictured}. Only jqwik instantiates it. */
 public final class PictureHook implements AroundPropertyHook, AroundTryHook {
-  /** The knowledge of one property about its first failure. */
+  /** Whether the property's first failure occurred again when its run was replayed. */
   private enum First {
     NONE_YET,
     REPEATS,
     DOES_NOT
   }
 
-  /** For jqwik. */
+  /** Creates the hook; called by jqwik. */
   public PictureHook() {}
 
   @Override
@@ -33,7 +33,8 @@ public final class PictureHook implements AroundPropertyHook, AroundTryHook {
     Store<First> first =
         Store.getOrCreate(PictureHook.class, Lifespan.PROPERTY, () -> First.NONE_YET);
     if (first.get() == First.DOES_NOT) {
-      return TryExecutionResult.satisfied(); // no smaller sample fails: the first one stays
+      // Pass every shrunk sample, so that jqwik reports the original.
+      return TryExecutionResult.satisfied();
     }
     TryExecutionResult result = attempt.execute(parameters);
     if (first.get() == First.NONE_YET

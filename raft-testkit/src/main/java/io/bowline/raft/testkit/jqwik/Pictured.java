@@ -9,9 +9,10 @@ import net.jqwik.api.lifecycle.AddLifecycleHook;
 import net.jqwik.api.lifecycle.PropagationMode;
 
 /**
- * On a property that calls {@link RaftProperty#run}, or on its class: its failure names a picture
- * of the run that is left after shrinking. A run that does not repeat is told so, and is not
- * shrunk.
+ * Writes a space-time diagram of the shrunk run when a property fails, and adds the file's path to
+ * the failure message. Put it on a property that calls {@link RaftProperty#run}, or on its class.
+ *
+ * <p>A failure that cannot be reproduced is reported as such and is not shrunk.
  */
 @Target({ElementType.METHOD, ElementType.TYPE, ElementType.ANNOTATION_TYPE})
 @Retention(RetentionPolicy.RUNTIME)

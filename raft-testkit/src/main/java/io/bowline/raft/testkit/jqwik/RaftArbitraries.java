@@ -8,25 +8,26 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.RandomDistribution;
 import net.jqwik.api.arbitraries.ListArbitrary;
 
-/** The arbitraries for a property over a simulated cluster. */
+/** Creates jqwik arbitraries for property-based tests of a simulated cluster. */
 public final class RaftArbitraries {
   private static final int MOST_COMMANDS = 60;
 
   private RaftArbitraries() {}
 
   /**
-   * The faults of a cluster of that size, one arbitrary for each kind.
+   * Returns the fault arbitraries for a cluster of the given size.
    *
-   * @param nodes 1 to 7; faults name {@code n1} to this one
-   * @param clients 1 to 16
+   * @param nodes the number of nodes, 1 to 7; they are named {@code n1}, {@code n2} and so on
+   * @param clients the number of clients, 1 to 16
+   * @throws IllegalArgumentException if a number is out of range
    */
   public static FaultArbitraries faults(int nodes, int clients) {
     return new FaultArbitraries(nodes, clients);
   }
 
   /**
-   * Schedules of faults of these kinds, all alike likely. They shrink to fewer, earlier, shorter
-   * and simpler ones; of two kinds the one named first is simpler.
+   * Generates schedules that draw from the given kinds of fault with equal probability. Schedules
+   * shrink towards fewer, earlier and shorter faults, and towards the kinds listed first.
    */
   @SafeVarargs
   public static FaultScheduleArbitrary schedules(Arbitrary<? extends Fault>... kinds) {
@@ -38,14 +39,18 @@ public final class RaftArbitraries {
   }
 
   /**
-   * What clients ask for one after the other: 1 to 60 commands unless sized otherwise. They shrink
-   * to fewer and simpler ones. For {@link io.bowline.raft.testkit.ServiceUnderTest#asking(List)}.
+   * Generates sequences of client commands for {@link
+   * io.bowline.raft.testkit.ServiceUnderTest#asking(List)}. A sequence has 1 to 60 commands by
+   * default and shrinks towards fewer and simpler commands.
    */
   public static <C> ListArbitrary<C> commands(Arbitrary<C> command) {
     return command.list().ofMinSize(1).ofMaxSize(MOST_COMMANDS);
   }
 
-  /** Seeds of runs. They do not shrink: each is another run, and none is simpler than another. */
+  /**
+   * Generates simulation seeds. Seeds do not shrink, because a smaller seed gives an unrelated run,
+   * not a simpler one.
+   */
   public static Arbitrary<Long> seeds() {
     return Arbitraries.longs()
         .between(1, 0xFFFF_FFFFL)

@@ -7,24 +7,24 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.domains.DomainContextBase;
 
 /**
- * Any faults of a cluster of three nodes and two clients, for properties that name no kinds: with
- * {@code @Domain(RaftDomain.class)} a {@code @ForAll FaultSchedule} and a {@code @ForAll Fault}
- * need no provider.
+ * A jqwik domain that generates all kinds of fault for three nodes and two clients. With
+ * {@code @Domain(RaftDomain.class)}, {@code @ForAll FaultSchedule} and {@code @ForAll Fault}
+ * parameters need no provider method.
  */
 public final class RaftDomain extends DomainContextBase {
   private static final int NODES = 3;
   private static final int CLIENTS = 2;
 
-  /** For jqwik, which makes one for each property. */
+  /** Creates the domain; jqwik calls this once per property. */
   public RaftDomain() {}
 
-  /** Any one fault. */
+  /** Generates a single fault of any kind. */
   @Provide
   public Arbitrary<Fault> faults() {
     return RaftArbitraries.faults(NODES, CLIENTS).any();
   }
 
-  /** Any schedule. */
+  /** Generates a schedule with faults of any kind. */
   @Provide
   public Arbitrary<FaultSchedule> schedules() {
     return RaftArbitraries.schedules(faults());

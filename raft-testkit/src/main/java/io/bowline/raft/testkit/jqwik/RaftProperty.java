@@ -8,9 +8,12 @@ import io.bowline.raft.testkit.campaign.CampaignFailure;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 
-/** The run of one try of a property that is {@link Pictured}. */
+/**
+ * Runs a simulation inside a jqwik property and reports failures in a form that {@link Pictured}
+ * can replay.
+ */
 public final class RaftProperty {
-  /** A failure that can be run again. */
+  /** A failure that carries the plan and application needed to replay it. */
   static final class Failed extends AssertionError {
     private static final long serialVersionUID = 1L;
 
@@ -28,10 +31,10 @@ public final class RaftProperty {
   private RaftProperty() {}
 
   /**
-   * Runs that plan, on the thread that calls.
+   * Runs the simulation described by {@code plan} on the calling thread.
    *
-   * @return what became of the run, for assertions of one's own
-   * @throws AssertionError if a check has seen what must not be
+   * @return the run's report, for further assertions
+   * @throws AssertionError if a check detects a violation
    */
   public static RunReport run(RunPlan plan, Application<?, ?> application) {
     RunReport report = new SimulatedRun(plan, RunObserver.NONE, application).run();

@@ -1,8 +1,9 @@
 /**
- * Faults, schedules of faults and sequences of commands as arbitraries, which shrink: a property
- * over a simulated cluster ends with the fewest and simplest faults that break it
- * (docs/guide/testing.md). The only package that needs jqwik's API, which is optional. Begin with
+ * Provides jqwik arbitraries for faults, fault schedules and command sequences. A failing property
+ * shrinks to the fewest and simplest faults that break it (docs/guide/testing.md). Start with
  * {@code RaftArbitraries}.
+ *
+ * <p>Only this package needs the optional jqwik dependency.
  */
 @NullMarked
 package io.bowline.raft.testkit.jqwik;

@@ -13,7 +13,10 @@ import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** The text of a failing test: the check, how to see it again, a smaller schedule, a picture. */
+/**
+ * Builds the error for a failed {@link SimTest}: the violated check, a replay command, a shrunk
+ * fault schedule and the path of a diagram.
+ */
 final class FailureReport {
   static final String UNCAUGHT = CampaignFailure.UNCAUGHT;
 
@@ -21,7 +24,7 @@ final class FailureReport {
   private final Method test;
   private final int mostReplays;
 
-  /** An error that says how to see it again. */
+  /** Marks an error whose message is already a full report, so that it is not wrapped twice. */
   static final class Told extends AssertionError {
     private static final long serialVersionUID = 1L;
 
@@ -31,9 +34,10 @@ final class FailureReport {
   }
 
   /**
-   * Of that test.
+   * Creates the report builder for one test method.
    *
-   * @param type whose it is, which may be below the class that declares it
+   * @param type the running test class, which may be a subclass of the class that declares the
+   *     method
    */
   FailureReport(Class<?> type, Method test, int mostReplays) {
     this.type = type;
@@ -41,7 +45,10 @@ final class FailureReport {
     this.mostReplays = mostReplays;
   }
 
-  /** The failure of a run, with all that helps. */
+  /**
+   * Returns the error for a failed run. A reproducible failure is first shrunk and drawn as a
+   * diagram.
+   */
   AssertionError of(
       RunPlan plan, Application<?, ?> application, String check, long step, Throwable seen) {
     String what =
@@ -65,13 +72,13 @@ final class FailureReport {
     return new Told(text.toString(), seen);
   }
 
-  /** The failure of what the test itself asserts about a run. */
+  /** Adds the seed and replay command to an assertion failure from the test method itself. */
   AssertionError ofMethod(long seed, Throwable thrown) {
     String what = String.format(Locale.ROOT, "with seed 0x%X: %s", seed, thrown.getMessage());
     return new Told(what + "\n" + replay(seed), thrown);
   }
 
-  /** The line that runs this seed of this test alone. */
+  /** Returns the report line with the command that reruns only this test and seed. */
   String replay(long seed) {
     return "replay   "
         + RerunCommand.here().running(type, test)
@@ -94,7 +101,10 @@ final class FailureReport {
     return text.toString();
   }
 
-  /** As a test that can be kept: a seed alone means another run with the next version. */
+  /**
+   * Formats the plan as a {@link SimTest} annotation for a regression test. It lists the faults
+   * explicitly, because the same seed may produce different faults in a later version.
+   */
   private static String annotation(RunPlan plan) {
     FaultSchedule schedule = plan.schedule();
     StringBuilder text = new StringBuilder();

@@ -6,11 +6,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the build around the working directory runs one test, so that the line a failure prints runs
- * as printed, from the project's root.
+ * Builds the Maven command that reruns one test from the project root.
  *
- * @param root the outermost directory with a {@code pom.xml}; {@code null} if it is no Maven build
- * @param module the one the test runs in
+ * @param root the outermost directory with a {@code pom.xml}, or {@code null} outside a Maven build
+ * @param module the directory of the module in which the test runs
  */
 record RerunCommand(@Nullable Path root, Path module) {
   static RerunCommand here() {
@@ -25,14 +24,14 @@ record RerunCommand(@Nullable Path root, Path module) {
     return new RerunCommand(root, module);
   }
 
-  /** Such as {@code mvn -q test -Dtest=BankSimTest#moneyIsKept}. */
+  /** Returns a command such as {@code mvn -q test -Dtest=BankSimTest#keepsBalance}. */
   String running(Class<?> type, Method test) {
     String name = type.getName().substring(type.getPackageName().length()).replaceFirst("^\\.", "");
     String which = name + "#" + test.getName();
     if (root == null) {
       return which + " with";
     }
-    // with -am the modules before it are visited too, and have no such test
+    // -am also builds upstream modules, which must not fail for lacking this test.
     String where =
         root.equals(module)
             ? ""
@@ -42,7 +41,10 @@ record RerunCommand(@Nullable Path root, Path module) {
     return "mvn -q " + where + "test -Dtest=" + (which.contains("$") ? "'" + which + "'" : which);
   }
 
-  /** A file as one names it where that command is run; the test's own directory is the module's. */
+  /**
+   * Converts a module-relative path to a path relative to the project root, where the user runs the
+   * command.
+   */
   Path shown(Path file) {
     return root == null || file.isAbsolute() ? file : root.relativize(module).resolve(file);
   }

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
 
-/** One seed of one test: gives the method its cluster, and tells the seeds behind it to stop. */
+/**
+ * Runs a {@link SimTest} method with one seed. It supplies the {@link SimCluster} parameter and, on
+ * failure, sets the shared flag that skips the remaining seeds.
+ */
 final class SeedInvocation
     implements TestTemplateInvocationContext,
         ParameterResolver,
@@ -50,7 +53,7 @@ final class SeedInvocation
     return cluster;
   }
 
-  /** What the method itself asserts fails on this seed, too, and does not know how to say so. */
+  /** Adds the seed and replay command to assertion failures from the test method itself. */
   @Override
   public void handleTestExecutionException(ExtensionContext context, Throwable thrown)
       throws Throwable {
@@ -69,7 +72,8 @@ final class SeedInvocation
     failed.compareAndSet(false, threw || !cluster.isUsed());
     if (!threw && !cluster.isUsed()) {
       throw new AssertionError(
-          "nothing ran: a method with @SimTest takes a SimCluster and calls run(...) on it");
+          "no simulation ran: a @SimTest method must take a SimCluster and call "
+              + "run(...) on it");
     }
   }
 }

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A simulated cluster of one seed, for a method with {@link SimTest}. It runs when it is told to,
- * on the thread that calls; each run begins with a new cluster, so two runs are two clusters.
+ * The simulated cluster that a {@link SimTest} method receives for one seed. Each call to {@code
+ * run} simulates a new cluster on the calling thread. Not thread-safe.
  */
 public final class SimCluster {
   private final RunPlan plan;
@@ -25,24 +25,28 @@ public final class SimCluster {
     this.failure = failure;
   }
 
-  /** What the annotation and the seed say; change it and give it to the other {@code run}. */
+  /**
+   * Returns the plan defined by the annotation and the seed. Pass a modified copy to {@link
+   * #run(RunPlan, Application)} to customize the run.
+   */
   public RunPlan plan() {
     return plan;
   }
 
   /**
-   * Starts the cluster, lets clients ask and faults strike, heals everything and waits until it has
-   * come to rest. All checks of the testkit hold at each step, and those of the application.
+   * Starts the cluster, runs the client workload while injecting faults, then ends all faults and
+   * waits for the cluster to converge. The testkit's checks and the application's checks apply at
+   * every step.
    *
-   * @return what became of the run, for assertions of one's own
-   * @throws AssertionError if a check has seen what must not be: which, how to see it again, a
-   *     smaller schedule that shows it, and where a picture of it lies
+   * @return the run's report, for further assertions
+   * @throws AssertionError if a check detects a violation; the message gives the check, a replay
+   *     command, a shrunk fault schedule and the path of a diagram
    */
   public RunReport run(Application<?, ?> application) {
     return run(plan, application);
   }
 
-  /** The same with a plan of one's own, made of {@link #plan()}. */
+  /** Like {@link #run(Application)}, but with a custom plan derived from {@link #plan()}. */
   public RunReport run(RunPlan changed, Application<?, ?> application) {
     used = true;
     RunReport report;
@@ -53,7 +57,8 @@ public final class SimCluster {
     }
     stateCalls.add(report.stateCalls());
     SimulationFailure seen = report.failure();
-    if (seen != null) { // what was drawn, pinned: the same run
+    // Record the randomly chosen sizes in the plan. It still describes the same run.
+    if (seen != null) {
       RunPlan drawn = changed.withNodes(report.nodes()).withClients(report.clients());
       throw failure.of(drawn, application, seen.check(), seen.step(), seen);
     }
@@ -65,7 +70,7 @@ public final class SimCluster {
     return stateCalls;
   }
 
-  /** Whether anything was run: a test that runs nothing shows nothing. */
+  /** Returns whether {@code run} was called. A test that never calls it checks nothing. */
   boolean isUsed() {
     return used;
   }

@@ -10,10 +10,11 @@ import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A test that is run once for each seed of a range, each time with a simulated cluster of its own,
- * which it is given as a {@link SimCluster}. The first seed that fails is the last one run; its
- * failure says how to see it again. {@code -Dbowline.seed=0x5DEE} runs that seed alone, {@code
- * -Dbowline.seeds=1000} runs so many.
+ * Runs a test method once for each seed in a range, passing it a new {@link SimCluster} each time.
+ * The test stops at the first failing seed and prints a command to replay it.
+ *
+ * <p>{@code -Dbowline.seed=0x5DEE} runs only that seed. {@code -Dbowline.seeds=1000} overrides the
+ * number of seeds.
  */
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
 @Retention(RetentionPolicy.RUNTIME)
@@ -21,22 +22,25 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestTemplate
 @ExtendWith(SimTestExtension.class)
 public @interface SimTest {
-  /** How many seeds, at least 1. */
+  /** The number of seeds to run, at least 1. */
   int seeds() default 20;
 
-  /** The first of them: a fixed range, so that what a build has covered is a fact. */
+  /** The first seed of the range. A fixed range makes every build cover the same runs. */
   long firstSeed() default 1;
 
-  /** Whether the range is drawn anew each time instead; the names of the tests say what it was. */
+  /**
+   * Whether to start at a random seed instead of {@link #firstSeed}. The test display names show
+   * the seeds used.
+   */
   boolean fresh() default false;
 
-  /** How many voters, 1 to 7; 0 lets each seed draw. */
+  /** The number of voters, 1 to 7, or 0 to choose randomly per seed. */
   int nodes() default 0;
 
-  /** How many clients, 1 to 16; 0 lets each seed draw. */
+  /** The number of clients, 1 to 16, or 0 to choose randomly per seed. */
   int clients() default 0;
 
-  /** In which areas faults are drawn; none for a cluster that is left in peace. */
+  /** The categories from which random faults are chosen. An empty array disables random faults. */
   FaultArea[] faults() default {
     FaultArea.NETWORK,
     FaultArea.NODE,
@@ -49,21 +53,21 @@ public @interface SimTest {
   };
 
   /**
-   * Exactly these faults strike and none is drawn: the lines of {@link
-   * io.bowline.raft.testkit.faults.FaultSchedule#format}, as a failure prints them. Empty draws
-   * them.
+   * An explicit fault schedule that replaces the random faults, in the format of {@link
+   * io.bowline.raft.testkit.faults.FaultSchedule#format}. Failure reports print this format. If
+   * empty, faults are chosen randomly.
    */
   String schedule() default "";
 
-  /** Clients ask for no more than that; by default there is no such end. */
+  /** The maximum number of client operations. Unlimited by default. */
   long operations() default Long.MAX_VALUE;
 
   /**
-   * For how many seconds of virtual time clients ask and faults strike, before everything is
-   * healed; 0 lets each seed draw 10 to 40.
+   * The duration of the workload and fault injection in seconds of virtual time, after which all
+   * faults end. With 0, each seed chooses 10 to 40 seconds.
    */
   int seconds() default 0;
 
-  /** How many runs may be spent on making a failure smaller, 0 to 500; 0 leaves it as it is. */
+  /** The maximum number of replays used to shrink a failure, 0 to 500. Zero disables shrinking. */
   int shrinking() default 150;
 }

@@ -16,15 +16,15 @@ import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** Runs what {@link SimTest} says; made by JUnit and by nobody else. */
+/** The JUnit extension that expands a {@link SimTest} method into one invocation per seed. */
 final class SimTestExtension implements TestTemplateInvocationContextProvider {
-  /** The property that pins the seed. */
+  /** System property that selects a single seed. */
   static final String SEED = "bowline.seed";
 
-  /** The property that says how many seeds. */
+  /** System property that overrides the number of seeds. */
   static final String SEEDS = "bowline.seeds";
 
-  /** For JUnit, which makes them as it needs them. */
+  /** Creates the extension; called by JUnit. */
   public SimTestExtension() {}
 
   @Override
@@ -71,7 +71,7 @@ final class SimTestExtension implements TestTemplateInvocationContextProvider {
     long first = test.fresh() ? Campaign.freshSeed() : test.firstSeed();
     int count = Integer.getInteger(SEEDS, test.seeds());
     if (count < 1) {
-      throw new IllegalArgumentException("seeds = " + count + ": a test runs at least one");
+      throw new IllegalArgumentException("seeds must be at least 1, got " + count);
     }
     return LongStream.range(first, first + count);
   }

@@ -1,7 +1,8 @@
 /**
- * Simulated clusters in JUnit: a test says what runs, what is asked and what must hold, and gets a
- * run for each seed of a range (docs/guide/testing.md). The only package that needs JUnit's API,
- * which is optional. One thread for each run. Begin with {@code SimTest}.
+ * JUnit integration for the simulator. A test supplies a state machine, a workload and invariants,
+ * and runs once per seed on a single thread (docs/guide/testing.md). Start with {@code SimTest}.
+ *
+ * <p>This package needs the optional JUnit dependency.
  */
 @NullMarked
 package io.bowline.raft.testkit.junit;

@@ -1,10 +1,10 @@
 package io.bowline.raft.testkit.picture;
 
-/** An array of JSON that is put together value by value. */
+/** Builds the text of a JSON array one element at a time. */
 final class JsonArrayBuilder {
   private final StringBuilder text = new StringBuilder("[");
 
-  /** A value that is JSON already. */
+  /** Appends a value whose string form is already valid JSON. */
   void value(Object json) {
     if (text.length() > 1) {
       text.append(',');
@@ -12,7 +12,7 @@ final class JsonArrayBuilder {
     text.append(json);
   }
 
-  /** An array within this one. */
+  /** Appends the values as a nested array. */
   void row(Object... values) {
     JsonArrayBuilder row = new JsonArrayBuilder();
     for (Object value : values) {
@@ -21,7 +21,7 @@ final class JsonArrayBuilder {
     value(row);
   }
 
-  /** A string; it can stand in a script element, too. */
+  /** Returns a JSON string literal that is safe to embed in an HTML script element. */
   static String text(String value) {
     StringBuilder quoted = new StringBuilder("\"");
     for (int i = 0; i < value.length(); i++) {
@@ -37,7 +37,7 @@ final class JsonArrayBuilder {
     return quoted.append('"').toString();
   }
 
-  /** Microseconds, of ns. */
+  /** Converts nanoseconds to a JSON number in microseconds. */
   static String micros(long nanos) {
     long rest = nanos % 1_000;
     return rest == 0 ? Long.toString(nanos / 1_000) : Double.toString(nanos / 1e3);

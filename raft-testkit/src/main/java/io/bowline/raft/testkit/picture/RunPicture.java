@@ -18,12 +18,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records a run for a space-time diagram: a lane for each machine, messages as arrows between them.
- * Give it to a run as its observer, then ask for the {@link #html}. Of messages, forces and log
- * ends the newest are kept, so that a long run makes no endless file.
+ * Records a simulation as a space-time diagram, with a lane for each machine and an arrow for each
+ * message. Pass it to a run as the observer, then call {@link #html} or {@link #write}. Recording
+ * does not affect the run.
+ *
+ * <p>To bound the file size, only the most recent messages, fsyncs and log positions are kept.
+ * Append {@code #light} to the page's URL for the light theme. Not thread-safe.
  */
 public final class RunPicture implements RunObserver {
-  /** So many messages are kept unless another number is asked for. */
+  /** The default limit on the number of messages kept. */
   public static final int DEFAULT_MESSAGES = 60_000;
 
   private static final int MOST_LINES = 2_000;
@@ -45,7 +48,7 @@ public final class RunPicture implements RunObserver {
   private long end;
   private @Nullable SimulationFailure failure;
 
-  /** A message on its way. */
+  /** A message drawn in the diagram. {@code end} is -1 while the message is in flight. */
   private static final class Arrow {
     final long sent;
     final int from;
@@ -65,7 +68,7 @@ public final class RunPicture implements RunObserver {
     }
   }
 
-  /** The states of one node, by rows that begin with their time. */
+  /** The timestamped state changes of one node. */
   private static final class Lane {
     final TimelineRows roles = new TimelineRows();
     final TimelineRows logs = new TimelineRows();
@@ -76,16 +79,16 @@ public final class RunPicture implements RunObserver {
   }
 
   /**
-   * Of a run of so many machines.
+   * Creates a recorder that keeps the last {@link #DEFAULT_MESSAGES} messages.
    *
-   * @param nodes as in the run's report
-   * @param clients likewise
+   * @param nodes the number of nodes in the run
+   * @param clients the number of clients in the run
    */
   public RunPicture(int nodes, int clients) {
     this(nodes, clients, DEFAULT_MESSAGES);
   }
 
-  /** The same with another bound on the messages that are kept. */
+  /** Creates a recorder with a custom limit on the number of messages kept. */
   public RunPicture(int nodes, int clients, int mostMessages) {
 
     this.clients = clients;
@@ -93,7 +96,7 @@ public final class RunPicture implements RunObserver {
     machines(nodes);
   }
 
-  // ---- what it sees
+  // ---- Recording
 
   @Override
   public void machines(int count) {
@@ -218,7 +221,7 @@ public final class RunPicture implements RunObserver {
     failure = seen;
   }
 
-  /** A client's lane shows its calls only. */
+  /** Returns the node's lane, or null for a client, for which only calls are recorded. */
   private @Nullable Lane lane(long atNanos, int slot) {
     seen(atNanos);
     return slot >= 0 && slot < nodes ? lanes.get(slot) : null;
@@ -228,12 +231,12 @@ public final class RunPicture implements RunObserver {
     end = Math.max(end, atNanos);
   }
 
-  // ---- what it shows
+  // ---- Rendering
 
   /**
-   * The whole picture: one file that needs nothing else.
+   * Returns the diagram as a self-contained HTML page.
    *
-   * @param title stands at its top
+   * @param title the page heading, as plain text
    */
   public String html(String title) {
     StringBuilder script = new StringBuilder();
@@ -247,7 +250,7 @@ public final class RunPicture implements RunObserver {
         .replace("{{data}}", data());
   }
 
-  /** Writes it to that file, and the folders above it where they are not there. */
+  /** Writes the HTML page to {@code file}, creating missing parent directories. */
   public void write(Path file, String title) throws IOException {
     Path parent = file.toAbsolutePath().getParent();
     if (parent != null) {
@@ -283,9 +286,7 @@ public final class RunPicture implements RunObserver {
           arrow.from,
           arrow.to,
           arrow.type,
-          arrow.end < 0
-              ? "null"
-              : JsonArrayBuilder.micros(arrow.end), // on its way when the run ended
+          arrow.end < 0 ? "null" : JsonArrayBuilder.micros(arrow.end), // null: still in flight
           lost == null ? "0" : JsonArrayBuilder.text(lost),
           JsonArrayBuilder.text(arrow.text));
     }
@@ -328,7 +329,10 @@ public final class RunPicture implements RunObserver {
         + (",\"lives\":" + lives);
   }
 
-  /** A run ends where it fails. */
+  /**
+   * Returns the failure as JSON. Its time is the end of the run, because a run stops at its first
+   * failure.
+   */
   private String failureText() {
     SimulationFailure seen = failure;
     return seen == null

@@ -2,7 +2,10 @@ package io.bowline.raft.testkit.picture;
 
 import java.util.ArrayDeque;
 
-/** Rows of one lane, the newest of them. */
+/**
+ * A bounded series of timestamped JSON rows for one node. When it is full, the oldest row is
+ * dropped.
+ */
 final class TimelineRows {
   private static final int MOST = 50_000;
 

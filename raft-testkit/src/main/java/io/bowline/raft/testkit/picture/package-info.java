@@ -1,6 +1,7 @@
 /**
- * A run as a picture: {@code RunPicture} looks on as a {@code RunObserver} and writes one HTML file
- * that needs no network. Its script and style lie beside it as resources. One thread.
+ * Renders a simulation as a space-time diagram. {@code RunPicture} observes a run and writes a
+ * self-contained HTML file, embedding the scripts and style sheet from this package's resources.
+ * Not thread-safe.
  */
 @NullMarked
 package io.bowline.raft.testkit.picture;

@@ -23,7 +23,10 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.domains.Domain;
 import net.jqwik.api.domains.DomainContext;
 
-/** Properties that {@link ShrinkingTest} runs and that fail: no build finds them by their name. */
+/**
+ * Deliberately failing properties that {@link ShrinkingTest} runs. The class name keeps the build
+ * from running them directly.
+ */
 final class ShrinkingExamples {
   private ShrinkingExamples() {}
 
@@ -38,7 +41,7 @@ final class ShrinkingExamples {
     }
   }
 
-  /** Remembers nothing of its log: who comes back is wrong from the first command on. */
+  /** A stateless state machine that replies with the command it receives. */
   private static final class Starts implements StateMachine<Long, Long> {
     @Override
     public void apply(CommittedBatch<Long, Long> batch) {
@@ -53,7 +56,10 @@ final class ShrinkingExamples {
     }
   }
 
-  /** The model takes commands above 4 for wrongly answered; {@code hash} stands for the state. */
+  /**
+   * Runs the echo service against a model that rejects the reply to any command above 4. {@code
+   * hash} supplies the state hash.
+   */
   private static void runEchoes(List<Long> commands, LongSupplier hash) {
     RunPlan plan =
         RunPlan.of(1)
@@ -104,9 +110,8 @@ final class ShrinkingExamples {
   @Domain(DomainContext.Global.class)
   static class Runs {
     /**
-     * Three starts are what three nodes need; a fourth one is somebody's second. The commands
-     * shrink first: the fewer there are, the more runs fit into the time that is left for the
-     * faults.
+     * Fails if any of the three nodes restarts, which creates a fourth state machine. The commands
+     * shrink first, because shorter runs leave more time for shrinking the faults.
      */
     @Property(seed = "1", tries = 20)
     void nobodyIsStartedAgain(

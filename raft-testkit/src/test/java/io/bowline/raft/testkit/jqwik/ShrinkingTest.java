@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a failing property ends with. */
+/** Tests the shrunk counterexample and message of a failing property. */
 @Tag("slow")
 class ShrinkingTest {
   @Test
@@ -24,7 +24,7 @@ class ShrinkingTest {
   void aFailingRunShrinksToTheFaultAndTheCommandThatItNeeds() {
     Launched failed = Launched.run(ShrinkingExamples.Runs.class);
 
-    // at 0 s the process has no state machine yet: who is not founded makes none
+    // A crash at 0 s is not enough, because a node creates its state machine only after bootstrap.
     assertThat(failed.message()).isEqualTo("0.001s for 0.1s Crash node=n1\ncommands [1]");
   }
 

@@ -6,7 +6,10 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import java.util.function.Supplier;
 
-/** Two accounts; money moves from one to the other, and none is made on the way. */
+/**
+ * A test state machine that transfers money between two accounts. Invariant: the balances sum to
+ * zero.
+ */
 class Bank implements StateMachine<Long, Long> {
   private long left;
   private long right;
@@ -18,7 +21,7 @@ class Bank implements StateMachine<Long, Long> {
         .holding(
             state -> {
               if (state.left + state.right != 0) {
-                throw new AssertionError("money was made: " + (state.left + state.right));
+                throw new AssertionError("nonzero total balance: " + (state.left + state.right));
               }
             });
   }
@@ -41,7 +44,7 @@ class Bank implements StateMachine<Long, Long> {
     return left + right;
   }
 
-  /** Makes one of some amounts. */
+  /** A faulty bank that credits one unit too much when the amount is a multiple of 10. */
   static final class Generous extends Bank {
     @Override
     long credit(long amount) {

@@ -8,7 +8,10 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests that {@link SimTestTest} runs; some of them fail, so no build finds them by their name. */
+/**
+ * Sample tests that {@link SimTestTest} runs. Some fail on purpose, so the class name keeps the
+ * build from running them directly.
+ */
 final class Examples {
   private Examples() {}
 
@@ -33,7 +36,7 @@ final class Examples {
     }
   }
 
-  /** Its replies come from outside the run. */
+  /** Uses a state machine whose replies depend on state outside the simulation. */
   static class Dicing {
     private static final AtomicLong OUTSIDE = new AtomicLong();
 
@@ -77,7 +80,7 @@ final class Examples {
           Bank.service(Bank::new)
               .asking(
                   random -> {
-                    throw new IllegalStateException("no idea what to ask");
+                    throw new IllegalStateException("workload failed");
                   }));
     }
   }

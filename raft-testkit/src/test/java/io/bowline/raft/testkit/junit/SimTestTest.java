@@ -52,7 +52,9 @@ class SimTestTest {
 
     String seed = broken.failed().get(0).substring("seed ".length());
     List<String> lines = broken.message().lines().toList();
-    assertThat(lines.get(0)).startsWith(BROKEN).contains("seed " + seed, "money was made: 1");
+    assertThat(lines.get(0))
+        .startsWith(BROKEN)
+        .contains("seed " + seed, "nonzero total balance: 1");
     assertThat(lines.get(1))
         .startsWith("replay   mvn -q -pl raft-testkit -am ")
         .endsWith(" test -Dtest='Examples$Broken#moneyIsKept' -Dbowline.seed=" + seed);
@@ -122,7 +124,7 @@ class SimTestTest {
     Launched idle = Launched.run(Examples.Idle.class);
 
     assertThat(idle.names()).hasSize(1);
-    assertThat(idle.message()).startsWith("nothing ran");
+    assertThat(idle.message()).startsWith("no simulation ran");
   }
 
   @Test
@@ -130,7 +132,7 @@ class SimTestTest {
     Launched throwing = Launched.run(Examples.Throwing.class);
 
     assertThat(throwing.message())
-        .startsWith("UNCAUGHT: java.lang.IllegalStateException: no idea what to ask")
+        .startsWith("UNCAUGHT: java.lang.IllegalStateException: workload failed")
         .contains("-Dbowline.seed=0x1", "\npicture  ");
   }
 

@@ -7,9 +7,15 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What was applied at each index, by whichever build, in whichever life. */
+/**
+ * Records the command applied at each index, and checks that all replicas agree across builds and
+ * restarts.
+ */
 final class Applied {
-  /** A command, what apply was told about it, and a hash of the state behind it. */
+  /**
+   * An applied command, the timestamp and application level passed with it, and the resulting state
+   * hash.
+   */
   record Effect(long command, long timeNanos, int applicationLevel, long state) {}
 
   private final Simulation simulation;
@@ -23,7 +29,14 @@ final class Applied {
     Effect first = byIndex.putIfAbsent(index, effect);
     if (first != null && !first.equals(effect)) {
       throw simulation.failure(
-          "REPLICAS_EQUAL", node + " has " + effect + " at " + index + ", another " + first);
+          "REPLICAS_EQUAL",
+          node
+              + " applied "
+              + effect
+              + " at index "
+              + index
+              + ", but the first result at that index was "
+              + first);
     }
   }
 
@@ -31,14 +44,16 @@ final class Applied {
     return byIndex.isEmpty() ? 0 : byIndex.lastKey();
   }
 
-  /** Each of these once, at its index, and no other. */
+  /** Asserts that exactly the given commands were applied, each at its index. */
   void requireExactly(Map<Long, Long> commandsByIndex) {
     Map<Long, Long> commands = new TreeMap<>();
     byIndex.forEach((index, effect) -> commands.put(index, effect.command()));
     assertThat(commands).isEqualTo(commandsByIndex);
   }
 
-  /** Apply has changed at these indexes, not sooner and not later. */
+  /**
+   * Asserts that the level 2 behavior starts immediately after the entry that raised each level.
+   */
   void requireChangedAt(long featureRaise, long applicationRaise) {
     assertThat(byIndex.firstKey()).isLessThan(Math.min(featureRaise, applicationRaise));
     assertThat(byIndex.lastKey()).isGreaterThan(Math.max(featureRaise, applicationRaise));

@@ -23,13 +23,14 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the classes of one build call those of another. Interfaces are forwarded. Records cross by
- * the names of their components, as on the real wire: one that the other side does not know is
- * skipped, one that it misses is zero. Entries cross as bytes, which the other side checks. One
- * thread.
+ * Lets classes of one build call classes of another build in a different class loader.
+ *
+ * <p>Interfaces are proxied. Records are copied by component name, as in the wire protocol: unknown
+ * components are skipped and missing components are zero. Entries are copied as bytes, which the
+ * receiving build validates. Not thread-safe.
  */
 final class Bridge {
-  /** The other side does not read these entries. */
+  /** Thrown when the receiving build cannot decode a batch of entries. */
   private static final class NotUnderstood extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -58,19 +59,22 @@ final class Bridge {
         }
       };
 
-  /** What has an identity has the same twin each time. */
+  /** Maps an object to its counterpart in the other build, to preserve identity across calls. */
   private final IdentityHashMap<Object, Object> twins = new IdentityHashMap<>();
 
   private final Map<Method, Method> methods = new HashMap<>();
 
   private final BiConsumer<List<Object>, String> notUnderstood;
 
-  /** {@code notUnderstood} hears the arguments of a call whose entries are refused, and why. */
+  /**
+   * Creates a bridge. The callback receives the arguments and error message of any call whose
+   * entries cannot be decoded.
+   */
   Bridge(BiConsumer<List<Object>, String> notUnderstood) {
     this.notUnderstood = notUnderstood;
   }
 
-  /** That object of another build, as this build's interface. */
+  /** Returns a proxy that exposes an object from another build through this build's interface. */
   <T> T as(Class<T> type, Object foreign) {
     return type.cast(forwarding(foreign, type));
   }
@@ -178,11 +182,11 @@ final class Bridge {
     } else if (type.getName().equals(Payload.class.getName())) {
       byte[] bytes = bytes(value.getClass().getMethod("view").invoke(value));
       return type.getMethod("of", byte[].class).invoke(null, (Object) bytes);
-    } else if (type.getName().equals(Greetings.class.getName())) { // only its host looks into it
+    } else if (type.getName().equals(Greetings.class.getName())) { // Opaque outside its host.
       twins.putIfAbsent(value, type.getConstructor().newInstance());
       return Objects.requireNonNull(twins.get(value));
     }
-    throw new AssertionError(type + " cannot cross from one build to another: say here how");
+    throw new AssertionError("cannot copy " + type + " between builds: add a case to this method");
   }
 
   private Object record(Object value, Class<?> type, ClassLoader there)

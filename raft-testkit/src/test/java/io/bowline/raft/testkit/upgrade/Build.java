@@ -8,26 +8,32 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A class path of its own for all classes of this project; the others are shared. */
+/**
+ * Loads a private copy of all Bowline classes, to represent one build. Other classes come from the
+ * parent loader.
+ */
 final class Build extends ClassLoader {
   static final String OURS = "io.bowline.";
 
   private final @Nullable Path changed;
 
-  /** The classes in that directory stand before those that were built; null for none. */
+  /**
+   * Creates a loader. Classes in the given directory, if it is not null, override those on the
+   * class path.
+   */
   Build(String name, @Nullable Path changed) {
     super(name, Build.class.getClassLoader());
     this.changed = changed;
   }
 
-  /** An instance of the class of that name, as that build has it. */
+  /** Instantiates the given build's version of {@code type}. */
   static Object make(ClassLoader build, Class<?> type) {
     try {
       Constructor<?> constructor = build.loadClass(type.getName()).getDeclaredConstructor();
       constructor.setAccessible(true);
       return constructor.newInstance();
     } catch (ReflectiveOperationException e) {
-      throw new LinkageError(build.getName() + " cannot make " + type, e);
+      throw new LinkageError(build.getName() + " cannot instantiate " + type, e);
     }
   }
 

@@ -32,7 +32,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The same source for both builds: each loads it beside its own library. */
+/**
+ * The test application that embeds Bowline. Each build loads its own copy, linked against that
+ * build's library.
+ */
 final class Embedder implements Program {
   private @Nullable RaftHost host;
   private @Nullable RaftNode<Long, Long> node;
@@ -123,7 +126,10 @@ final class Embedder implements Program {
             .thenAccept(operator::answered);
   }
 
-  /** A hash of all commands, in their order, with what apply was told about each. */
+  /**
+   * A state machine that hashes every command in order, together with its timestamp and application
+   * level.
+   */
   private static final class Chain implements StateMachine<Long, Long>, Snapshottable {
     private final Witness witness;
     private long hash;

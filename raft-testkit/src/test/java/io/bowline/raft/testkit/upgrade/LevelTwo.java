@@ -14,17 +14,18 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The library as a later version may be: edits to a copy of its sources. Feature level 2 has an
- * entry type for the commands of sessions, a field in the heartbeat, a section in the snapshot
- * file, and gives apply its time in whole milliseconds. Each is gated as
- * docs/design/architecture.md says.
+ * Builds a hypothetical future release by patching a copy of the library's sources.
+ *
+ * <p>Its feature level 2 adds an entry type for session commands, a heartbeat field and a snapshot
+ * section, and truncates apply timestamps to milliseconds. Each change is gated on the feature
+ * level, as described in docs/design/architecture.md.
  */
 final class LevelTwo {
   static final int ENTRY_TYPE = 7;
   static final String FIELD = "stamp";
   static final String SECTION = "section of level two";
 
-  /** What it may write once the raise is committed. */
+  /** The new formats, which a node may write only after feature level 2 is committed. */
   enum Novelty {
     ENTRY,
     FIELD,
@@ -69,7 +70,10 @@ final class LevelTwo {
 
   private LevelTwo() {}
 
-  /** Compiles it into that directory; what is {@code early} does not wait for the raise. */
+  /**
+   * Compiles the patched library into {@code classes}. The formats in {@code early} are
+   * deliberately written before the feature level is raised.
+   */
   static Build build(Path classes, Set<Novelty> early) throws IOException {
     List<SeededBug.Edit> edits =
         Stream.of(
@@ -87,7 +91,7 @@ final class LevelTwo {
     texts.put(CORE + "runtime/Stamps.java", NEW_CLASS);
     addWhoHoldsTheConstant(texts);
     try (MutantCompiler compiler = new MutantCompiler(builtClasses())) {
-      assertThat(compiler.compile(texts, classes)).as("what the compiler says").isEmpty();
+      assertThat(compiler.compile(texts, classes)).as("compiler errors").isEmpty();
     }
     return new Build("level 2", classes);
   }
@@ -169,7 +173,10 @@ final class LevelTwo {
     return new SeededBug.Edit(CORE + file + ".java", find, put);
   }
 
-  /** The compiler has copied its value into them. */
+  /**
+   * Adds every source that uses {@code FEATURE_LEVEL} for recompilation, because the compiler
+   * inlines that constant.
+   */
   private static void addWhoHoldsTheConstant(Map<String, String> texts) throws IOException {
     try (Stream<Path> all = Files.walk(ROOT.resolve(CORE))) {
       for (Path file : all.filter(Files::isRegularFile).toList()) {
@@ -181,7 +188,7 @@ final class LevelTwo {
     }
   }
 
-  /** Where this test's own classes come from, modules or not. */
+  /** Returns this JVM's combined module path and class path. */
   private static String builtClasses() {
     String modules = System.getProperty("jdk.module.path");
     String classes = System.getProperty("java.class.path");

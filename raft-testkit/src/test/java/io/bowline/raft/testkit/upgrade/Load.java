@@ -21,7 +21,7 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
-/** A client that writes all the time, and none of whose calls may fail. */
+/** A client that writes continuously and fails the simulation if any command does not commit. */
 final class Load {
   private static final long MEAN_PAUSE_NANOS = 40_000_000;
 
@@ -54,7 +54,7 @@ final class Load {
             .open();
   }
 
-  /** Goes on until {@link #end}. */
+  /** Submits a command and schedules the next one, until {@link #end} is called. */
   void write() {
     if (ended) {
       return;
@@ -68,7 +68,8 @@ final class Load {
 
   private void answered(long command, Outcome<Long> outcome) {
     if (!(outcome instanceof Outcome.Committed<Long> committed)) {
-      throw simulation.failure("NO_CALL_FAILS", "command " + command + " ends " + outcome);
+      throw simulation.failure(
+          "NO_CALL_FAILS", "command " + command + " did not commit: " + outcome);
     }
     acknowledged.put(committed.index(), command);
   }
@@ -81,7 +82,7 @@ final class Load {
     return acknowledged.size() == asked;
   }
 
-  /** The commands by their indexes. */
+  /** Returns the acknowledged commands by log index. */
   Map<Long, Long> acknowledged() {
     return acknowledged;
   }

@@ -22,11 +22,14 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A disk and a clock, on which one release after the other is installed. */
+/**
+ * A simulated machine whose disk and clock persist while different releases are installed and run
+ * on it.
+ */
 final class Machine implements Program.Witness {
   static final int VOTERS = 3;
 
-  /** A build of the library, and the level of the application that embeds it. */
+  /** A library build together with the application level of the program that embeds it. */
   record Release(ClassLoader build, int applicationLevel) {}
 
   private record Running(Life life, ProcessDisk disk, Program program) {}
@@ -71,17 +74,17 @@ final class Machine implements Program.Witness {
     return release.equals(one);
   }
 
-  /** For its next start. */
+  /** Selects the release that the next start runs. */
   void install(Release next) {
     release = next;
   }
 
   void start() {
-    network.resetToTheDead(); // the hello of its last life says nothing any more
+    network.resetToTheDead(); // Make peers discard the previous process's handshake.
     Life life = new Life(slot, ++lives);
     ProcessDisk mounted = disk.mount();
     Transport transport = network.transport(life, Names.address(slot));
-    // as the real transport does with entries that it cannot read
+    // Reset the connection on undecodable entries, as the real transport does.
     Bridge bridge =
         new Bridge((call, why) -> transport.reset((GroupId) call.get(0), (Peer) call.get(1), why));
     Program program = bridge.as(Program.class, Build.make(release.build(), Embedder.class));
@@ -102,7 +105,7 @@ final class Machine implements Program.Witness {
     }
   }
 
-  /** The process dies, and now and then the power fails. */
+  /** Kills the process and, with probability 0.3, also cuts the power. */
   void kill() {
     Running mine = running;
     if (mine != null) {
@@ -138,17 +141,17 @@ final class Machine implements Program.Witness {
     return Objects.requireNonNull(running, () -> id() + " is down: " + endedBecause).program();
   }
 
-  /** Why its last start was refused or its node halted; null if neither happened. */
+  /** Returns why the last start failed or the node halted, or null if neither happened. */
   @Nullable String endedBecause() {
     return endedBecause;
   }
 
-  /** The index of the last command that it has applied in this life. */
+  /** Returns the index of the last command applied since the process started. */
   long lastCommand() {
     return lastCommand;
   }
 
-  /** Whether the first page of one of its snapshots has these words. */
+  /** Returns whether the first page of any snapshot file contains the text. */
   boolean hasInASnapshot(String words) {
     Path directory = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
     for (String name : disk.list(directory)) {

@@ -10,7 +10,10 @@ import io.bowline.raft.testkit.upgrade.LevelTwo.Novelty;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** Looks on the wire and on the disks for what level 2 has brought. */
+/**
+ * Watches messages and snapshots for the formats of feature level 2, and fails the simulation if
+ * one appears too early.
+ */
 final class Novelties implements SimulatedNetwork.Observer {
   private final Simulation simulation;
   private final Set<Novelty> seen = EnumSet.noneOf(Novelty.class);
@@ -21,7 +24,9 @@ final class Novelties implements SimulatedNetwork.Observer {
     this.simulation = simulation;
   }
 
-  /** The raise that is going to be committed is asked for: none before it was. */
+  /**
+   * Permits the new formats. Call this just before requesting the level increase that will commit.
+   */
   void allow() {
     allowed = true;
   }
@@ -40,12 +45,14 @@ final class Novelties implements SimulatedNetwork.Observer {
     }
   }
 
-  /** This source is compiled against level 1. */
+  /**
+   * Reads the new heartbeat field by reflection, because this class is compiled against level 1.
+   */
   private static boolean isStamped(Message heartbeat) {
     try {
       return (int) heartbeat.getClass().getMethod(LevelTwo.FIELD).invoke(heartbeat) != 0;
     } catch (ReflectiveOperationException e) {
-      throw new LinkageError("the world is not of level 2", e);
+      throw new LinkageError("the simulation was not loaded from the level 2 build", e);
     }
   }
 
@@ -58,7 +65,8 @@ final class Novelties implements SimulatedNetwork.Observer {
   private void saw(Novelty novelty, int slot) {
     if (!allowed) {
       throw simulation.failure(
-          "WAITS_FOR_THE_RAISE", "slot " + slot + " writes the new " + novelty);
+          "WAITS_FOR_THE_RAISE",
+          "slot " + slot + " wrote the new " + novelty + " before the feature level was raised");
     }
     seen.add(novelty);
   }

@@ -8,40 +8,45 @@ import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.transport.Transport;
 import org.jspecify.annotations.Nullable;
 
-/** One life of an embedder's process, of whichever build, as the world outside sees it. */
+/**
+ * The simulation's interface to one application process, regardless of which build the process
+ * runs.
+ */
 interface Program {
-  /** Hears what happens in it. */
+  /** Receives the process's apply and halt events. */
   interface Witness {
-    /** A command has had its effect; {@code state} is a hash of all that have. */
+    /**
+     * Called after a command is applied. {@code state} is a hash of all commands applied so far.
+     */
     void applied(long index, long command, long timeNanos, int applicationLevel, long state);
 
     void halted(String reason);
   }
 
-  /** Hears what became of a wish. */
+  /** Receives the outcome of a membership change. */
   interface Operator {
     void answered(MembershipOutcome outcome);
   }
 
-  /** How it opens its group. */
+  /** The ways in which a process can open its group. */
   enum Start {
     BOOTSTRAP,
     JOIN,
     RESUME
   }
 
-  /** Starts the host; the group comes next. */
+  /** Starts the host. Call this before {@link #open}. */
   void listen(NodeId id, NodeEnvironment world, Transport transport);
 
-  /** Why the group does not open; null if it does. */
+  /** Opens the group. Returns null on success, or the error message. */
   @Nullable String open(Start start, int voters, int applicationLevel, Witness witness);
 
   boolean leads();
 
-  /** The one in force, committed or not. */
+  /** Returns the latest membership, which may be uncommitted. */
   Membership membership();
 
-  /** The one that a proposer sees here. */
+  /** Returns the application level that this node reports to proposers. */
   int applicationLevel();
 
   void change(MemberChange change, Operator operator);

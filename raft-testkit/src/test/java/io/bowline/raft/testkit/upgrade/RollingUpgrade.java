@@ -12,14 +12,15 @@ import java.util.Objects;
 import java.util.function.ObjLongConsumer;
 
 /**
- * docs/operations/upgrade.md from top to bottom, under load, with all that may go wrong on the way.
- * It is loaded by the build of level 2, so that its network carries all that a node may say.
+ * Simulates the procedure in docs/operations/upgrade.md under load, with crashes, rollbacks and
+ * operator mistakes. The level 2 build loads this class, so that the simulated network can carry
+ * the messages of both builds.
  */
 final class RollingUpgrade {
   private static final MemberChange FEATURE = new MemberChange.RaiseFeatureLevel(2);
   private static final MemberChange APPLICATION = new MemberChange.RaiseApplicationLevel(2);
 
-  /** The door from another class loader: takes the build of level 1, and a seed. */
+  /** Entry point for callers in another class loader. Takes the level 1 build and a seed. */
   static final class Play implements ObjLongConsumer<ClassLoader> {
     @Override
     public void accept(ClassLoader levelOne, long seed) {
@@ -55,7 +56,7 @@ final class RollingUpgrade {
     site.load.end();
     site.await("all calls are answered", site.load::isAllAnswered);
     site.await(
-        "all have applied all",
+        "every member has applied every command",
         () -> site.members.stream().allMatch(m -> m.lastCommand() == site.applied.last()));
     site.members.forEach(member -> assertThat(member.program().applicationLevel()).isEqualTo(2));
     site.applied.requireExactly(site.load.acknowledged());
@@ -63,7 +64,10 @@ final class RollingUpgrade {
     site.novelties.requireAllBehind(feature);
   }
 
-  /** Three voters and a learner. One may be new from the start: the lowest level is the group's. */
+  /**
+   * Starts three voters and a learner. One voter may begin on the new release, because a group
+   * bootstraps at the lowest level among its members.
+   */
   private void found() {
     site.members.addAll(site.machines.subList(0, Machine.VOTERS));
     if (site.random.nextBoolean()) {
@@ -92,10 +96,13 @@ final class RollingUpgrade {
     machine.kill();
     machine.install(release);
     machine.start();
-    site.run(10); // its peers see that its last life has ended
+    site.run(10); // Let the peers notice that the previous process has exited.
   }
 
-  /** The index of the raise. */
+  /**
+   * Upgrades all members and raises the level, testing rollbacks before and after. Returns the
+   * index of the entry that raised the level.
+   */
   private long upgrade(MemberChange raise, String level, Release from, Release to) {
     List<Machine> order = site.membersInAnyOrder();
     for (int i = 0; i < order.size(); i++) {
@@ -115,14 +122,18 @@ final class RollingUpgrade {
             : raiseWhileItComesBack(raise, leader, hasty, from);
     isRefused(hasty, level, index, to);
 
-    site.run(site.random.nextLong(4_000)); // with a snapshot behind the raise, or without
+    // Sometimes long enough for a snapshot at the new level.
+    site.run(site.random.nextLong(4_000));
     Machine regretful = site.membersInAnyOrder().get(0);
     restart(regretful, from);
     isRefused(regretful, level, index, to);
     return index;
   }
 
-  /** On files that the new release has written, snapshots among them. */
+  /**
+   * Checks that the old release runs on the new release's logs and snapshots while the level is
+   * unchanged.
+   */
   private void rollsBackBeforeTheRaise(MemberChange raise, Release from, Release to) {
     site.run(3_000);
     Machine one = site.membersInAnyOrder().get(0);
@@ -131,21 +142,24 @@ final class RollingUpgrade {
     site.roll(one, to);
   }
 
-  /** The raise stands in the leader's log alone; that one comes back old. */
+  /**
+   * Checks that a leader can be rolled back while an uncommitted level increase exists only in its
+   * own log.
+   */
   private void outlivesARaiseThatIsOverwritten(MemberChange raise, Release from, Release to) {
     Machine leader = connectedLeader();
     int before = levels(leader);
     site.holdAllOf(leader, true);
     site.ask(leader, raise);
     site.run(500);
-    assertThat(levels(leader)).as("the raise is appended").isEqualTo(before + 1);
+    assertThat(levels(leader)).as("the level increase is appended").isEqualTo(before + 1);
     leader.kill();
     long applied = site.applied.last();
-    site.await("the others go on", () -> site.applied.last() > applied + 10);
-    site.holdAllOf(leader, false); // too late
+    site.await("the remaining members make progress", () -> site.applied.last() > applied + 10);
+    site.holdAllOf(leader, false); // Another leader has taken over by now.
     restart(leader, from);
     site.settle();
-    assertThat(levels(leader)).as("the raise is overwritten").isEqualTo(before);
+    assertThat(levels(leader)).as("the level increase is overwritten").isEqualTo(before);
     site.roll(leader, to);
   }
 
@@ -154,25 +168,33 @@ final class RollingUpgrade {
     return inForce.featureLevel() + inForce.applicationLevel();
   }
 
-  /** One that has had the time to hear the hello of every member's newest life. */
+  /**
+   * Returns the leader after giving it time to complete a handshake with every restarted member.
+   */
   private Machine connectedLeader() {
     site.run(2_000);
     site.settle();
     return site.leader();
   }
 
-  /** It has told that it can, and is rolled back before the raise arrives there. */
+  /**
+   * Rolls a member back after it has advertised the new level, but before it receives the committed
+   * level increase. Returns the index of the increase.
+   */
   private long raiseWhileItIsAway(MemberChange raise, Machine leader, Machine hasty, Release from) {
     site.hold(leader, hasty, true);
     long index = Site.indexOf(site.answer(site.ask(leader, raise)));
     hasty.kill();
     site.hold(leader, hasty, false);
-    site.run(site.random.nextLong(8_000)); // it may need entries, or a snapshot
+    site.run(site.random.nextLong(8_000)); // Varies whether catch-up needs entries or a snapshot.
     restart(hasty, from);
     return index;
   }
 
-  /** The same, but it is back and connected before the raise is committed. */
+  /**
+   * Rolls a member back so that it reconnects while the level increase is still uncommitted.
+   * Returns the index of the increase.
+   */
   private long raiseWhileItComesBack(
       MemberChange raise, Machine leader, Machine hasty, Release from) {
     List<Machine> others = site.members.stream().filter(m -> m != hasty).toList();
@@ -186,9 +208,12 @@ final class RollingUpgrade {
     return Site.indexOf(site.answer(asked));
   }
 
-  /** It does not start or halts, applies nothing behind the raise, and goes on once it is new. */
+  /**
+   * Asserts that an outdated node fails to start or halts, applies nothing after the level
+   * increase, and recovers once it is upgraded.
+   */
   private void isRefused(Machine machine, String level, long raise, Release cure) {
-    site.await(machine.id() + " ends", () -> !machine.isUp());
+    site.await(machine.id() + " stops", () -> !machine.isUp());
     assertThat(machine.endedBecause())
         .contains(level + " level 2", "has level 1", "docs/operations/upgrade.md");
     assertThat(machine.lastCommand()).isLessThan(raise);

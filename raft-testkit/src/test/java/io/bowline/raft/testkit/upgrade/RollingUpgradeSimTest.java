@@ -13,7 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** {@link RollingUpgrade} from this build to {@link LevelTwo}; {@code -Dseed=N} plays one seed. */
+/**
+ * Runs {@link RollingUpgrade} from the current build to {@link LevelTwo}. {@code -Dseed=N} runs a
+ * single seed.
+ */
 @Tag("slow")
 class RollingUpgradeSimTest {
   @TempDir Path classes;
@@ -41,7 +44,7 @@ class RollingUpgradeSimTest {
 
   private static void play(Build levelTwo, long first, int count) {
     Build levelOne = new Build("level 1", null);
-    @SuppressWarnings("unchecked") // it is the same source in each build
+    @SuppressWarnings("unchecked") // The class implements this interface in every build.
     ObjLongConsumer<ClassLoader> story =
         (ObjLongConsumer<ClassLoader>) Build.make(levelTwo, RollingUpgrade.Play.class);
     Long asked = Long.getLong("seed");

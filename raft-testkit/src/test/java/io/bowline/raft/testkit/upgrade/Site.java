@@ -18,7 +18,10 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/** Five machines, a client, and what an operator can do to them. */
+/**
+ * The simulated cluster of the upgrade test: five machines, one client, and the operator's actions
+ * on them.
+ */
 final class Site {
   private static final int MACHINES = 5;
   private static final long PATIENCE_NANOS = 30_000_000_000L;
@@ -32,7 +35,7 @@ final class Site {
   final Load load;
   final List<Machine> machines = new ArrayList<>();
 
-  /** Voters and learners. */
+  /** The machines that are currently voters or learners. */
   final List<Machine> members = new ArrayList<>();
 
   private final SimulatedNetwork network;
@@ -53,7 +56,7 @@ final class Site {
     load = new Load(simulation, network, MACHINES);
   }
 
-  // ---- time
+  // ---- Advancing time
 
   void run(long millis) {
     simulation.run(Duration.ofMillis(millis));
@@ -65,23 +68,26 @@ final class Site {
     while (!condition.getAsBoolean()) {
       if (simulation.now() > deadline) {
         List<String> ends = machines.stream().map(m -> m.id() + ": " + m.endedBecause()).toList();
-        throw simulation.failure("GOES_ON", "waited in vain until " + what + "; ended " + ends);
+        throw simulation.failure(
+            "GOES_ON", "timed out waiting until " + what + "; stop reasons: " + ends);
       }
       run(20);
     }
   }
 
-  /** Until every member has applied something that is written from now on. */
+  /** Waits until every member has applied a command that no member had applied before this call. */
   void settle() {
     long before = applied.last();
-    await("all members apply", () -> members.stream().allMatch(m -> m.lastCommand() > before));
+    await(
+        "all members apply a new command",
+        () -> members.stream().allMatch(m -> m.lastCommand() > before));
     members.forEach(member -> assertThat(member.endedBecause()).isNull());
   }
 
-  // ---- machines
+  // ---- Machine control
 
   Machine leader() {
-    await("one leads", () -> leaders().size() == 1);
+    await("there is exactly one leader", () -> leaders().size() == 1);
     return leaders().get(0);
   }
 
@@ -99,7 +105,10 @@ final class Site {
     return membersInAnyOrder().stream().filter(m -> m != spared).findFirst().orElseThrow();
   }
 
-  /** Restarts it with that release; at times another member crashes while it is down. */
+  /**
+   * Restarts the machine with the given release. Sometimes also crashes another member during the
+   * downtime.
+   */
   void roll(Machine machine, Release release) {
     machine.kill();
     machine.install(release);
@@ -114,7 +123,7 @@ final class Site {
     settle();
   }
 
-  /** What the one sends to the other waits, or goes on; their connections stand. */
+  /** Stalls or resumes messages from one machine to another without closing their connections. */
   void hold(Machine from, Machine to, boolean held) {
     network.delay(from.slot(), to.slot(), held);
   }
@@ -123,9 +132,9 @@ final class Site {
     members.forEach(to -> hold(from, to, held));
   }
 
-  // ---- wishes
+  // ---- Membership changes
 
-  /** The list gets the answer. */
+  /** Submits a change and returns an empty list, to which the outcome is added later. */
   List<MembershipOutcome> ask(Machine at, MemberChange change) {
     List<MembershipOutcome> answer = new ArrayList<>();
     at.program().change(change, answer::add);
@@ -133,11 +142,11 @@ final class Site {
   }
 
   MembershipOutcome answer(List<MembershipOutcome> asked) {
-    await("a wish is answered", () -> !asked.isEmpty());
+    await("the membership change completes", () -> !asked.isEmpty());
     return asked.get(0);
   }
 
-  /** Asks whoever leads, again as long as the refusal is one that passes. */
+  /** Submits a change to the current leader, retrying after transient refusals. */
   private MembershipOutcome wish(MemberChange change) {
     MembershipOutcome outcome = answer(ask(leader(), change));
     for (int tries = 0; tries < 100 && passes(outcome); tries++) {
@@ -161,7 +170,10 @@ final class Site {
     return ((MembershipOutcome.Done) outcome).index();
   }
 
-  /** The refusal names one of those that cannot. */
+  /**
+   * Asserts that the change is refused as {@code TOO_OLD}, with a message that names one of the
+   * outdated machines.
+   */
   void tooOld(MemberChange change, List<Machine> old) {
     assertThat(wish(change))
         .isInstanceOfSatisfying(

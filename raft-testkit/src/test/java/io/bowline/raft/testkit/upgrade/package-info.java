@@ -1,6 +1,6 @@
 /**
- * Two builds of the library in one simulation. Begin with {@code RollingUpgrade}, the story; {@code
- * LevelTwo} makes the newer build.
+ * Tests rolling upgrades by running two builds of the library in one simulation. {@code
+ * RollingUpgrade} is the scenario, and {@code LevelTwo} creates the newer build.
  */
 @NullMarked
 package io.bowline.raft.testkit.upgrade;

@@ -3,30 +3,30 @@ package io.bowline.raft.testkit.junit.conformance;
 import java.io.IOException;
 
 /**
- * The connection between a transport and the one that it dials, in the hands of the kit. {@link
- * #tcp} makes one for every transport over TCP. Safe from any thread.
+ * A fault-injecting proxy between two transports, which the conformance tests use to stall or break
+ * connections. {@link #tcp} works for any TCP transport. Implementations must be thread-safe.
  */
 public interface Cable extends AutoCloseable {
-  /** Where to dial in order to come out at the other end. */
+  /** Returns the address to dial to reach the target through this proxy. */
   String address();
 
   /**
-   * From now on a connection on which more bytes have passed in one direction, counted from its
-   * beginning, passes no more; 0 holds all, {@link Long#MAX_VALUE} lets all go on.
+   * Stalls each direction of each connection once it has carried more than {@code bytes} since it
+   * was opened. Zero stalls all traffic, and {@link Long#MAX_VALUE} resumes it.
    */
   void holdAfter(long bytes);
 
-  /** All connections break; new ones are taken. */
+  /** Breaks all current connections. The proxy still accepts new connections. */
   void cut() throws IOException;
 
-  /** The end: nothing passes any more. */
+  /** Closes all connections and stops the proxy. */
   @Override
   void close() throws IOException;
 
   /**
-   * A relay on this machine.
+   * Starts a TCP proxy on the loopback interface.
    *
-   * @param target where it leads: a port of this machine, {@code host:port}
+   * @param target the {@code host:port} to forward to, which must be on this machine
    */
   static Cable tcp(String target) throws IOException {
     return new TcpFaultProxy(target);

@@ -1,22 +1,22 @@
 package io.bowline.raft.testkit.junit.conformance;
 
 /**
- * The death of a process at its n-th change to the disk.
+ * A crash or I/O error to inject at a process's n-th disk mutation.
  *
- * @param at counted from 1; 0 is never
+ * @param at the number of the operation, counted from 1, or 0 for no fault
  */
 record CrashPoint(Kind kind, int at) {
-  /** In which way, and what is counted. */
+  /** The type of fault, which also determines which operations are counted. */
   enum Kind {
-    /** The process dies before the change; every change is counted. */
+    /** Kills the process before the mutation. Counts all disk mutations. */
     KILLS,
-    /** It dies in a write when half of its sectors are written; writes are counted. */
+    /** Kills the process after half of a write's sectors are written. Counts writes. */
     TEARS,
-    /** The call fails; writes and forces are counted. */
+    /** Fails the call with an I/O error. Counts writes and fsyncs. */
     FAILS
   }
 
-  /** Strikes never. */
+  /** Injects no fault. */
   static final CrashPoint NEVER = new CrashPoint(Kind.KILLS, 0);
 
   static CrashPoint kill(int at) {

@@ -12,8 +12,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A simulated disk as one process sees it, which a {@link CrashPoint} meets at one exact change, so
- * that a test can try each in turn. Safe from any thread: a storage may prepare files on its own.
+ * One process's view of a simulated disk, which injects a {@link CrashPoint} at an exact operation
+ * so that a test can try every crash point.
+ *
+ * <p>Thread-safe, because a storage may prepare files on a background thread.
  */
 final class CrashingDisk implements Disk {
   private static final int SECTOR = 512;
@@ -30,7 +32,7 @@ final class CrashingDisk implements Disk {
     this.process = disk.process();
   }
 
-  /** Counts from now on. */
+  /** Sets the next crash point and restarts the operation count. */
   void arm(CrashPoint next) {
     synchronized (disk) {
       strike = next;
@@ -39,7 +41,7 @@ final class CrashingDisk implements Disk {
     }
   }
 
-  /** Whether the strike that it was armed with has come. */
+  /** Returns whether the armed crash point has been reached. */
   boolean isStruck() {
     synchronized (disk) {
       return struck;
@@ -64,7 +66,7 @@ final class CrashingDisk implements Disk {
     }
   }
 
-  /** Something that is asked of the disk. */
+  /** A disk operation. */
   @FunctionalInterface
   private interface Call<T> {
     T run() throws IOException;
@@ -211,7 +213,10 @@ final class CrashingDisk implements Disk {
           });
     }
 
-    /** An aligned sector is written whole or not at all. */
+    /**
+     * Returns the length of about half the write, ending on a sector boundary because sector writes
+     * are atomic.
+     */
     private int half(ByteBuffer source, long position) {
       int sectors = (source.remaining() + SECTOR - 1) / SECTOR;
       int end = sectors / 2 * SECTOR;

@@ -1,10 +1,10 @@
 package io.bowline.raft.testkit.junit.conformance;
 
-/** Unwinds the stack of a process that the kit has let die in the middle of a call to its disk. */
+/** Unwinds the stack of a simulated process that was killed during a disk operation. */
 final class SimulatedCrash extends Error {
   private static final long serialVersionUID = 1L;
 
   SimulatedCrash() {
-    super("the conformance kit let this process die", null, false, false);
+    super("process crash simulated by the conformance kit", null, false, false);
   }
 }

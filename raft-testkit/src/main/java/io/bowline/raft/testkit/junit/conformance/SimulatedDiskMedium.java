@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** A storage over the simulated disk, process after process. */
+/**
+ * A {@link StorageMedium} backed by a simulated disk whose contents persist across process
+ * restarts.
+ */
 final class SimulatedDiskMedium implements StorageMedium {
   private static final int PAGE = 4096;
 
@@ -22,7 +25,7 @@ final class SimulatedDiskMedium implements StorageMedium {
     disk.writeUnit(new Prng(seed).split("unit").nextBoolean() ? PAGE : 1);
   }
 
-  /** Another disk, empty, for the same storage. */
+  /** Returns a medium for the same storage implementation on a new, empty disk. */
   SimulatedDiskMedium another(long seed) {
     return new SimulatedDiskMedium(place, seed);
   }
@@ -32,7 +35,7 @@ final class SimulatedDiskMedium implements StorageMedium {
     return process(CrashPoint.NEVER);
   }
 
-  /** A process that this strike will meet. */
+  /** Starts a simulated process with the given crash point armed. */
   StorageProvider process(CrashPoint strike) {
     CrashingDisk process = new CrashingDisk(disk);
     process.arm(strike);
@@ -40,7 +43,7 @@ final class SimulatedDiskMedium implements StorageMedium {
     return place.apply(process);
   }
 
-  /** The process that was started last. */
+  /** Returns the disk view of the most recently started process. */
   CrashingDisk current() {
     return living.get(living.size() - 1);
   }
@@ -70,7 +73,10 @@ final class SimulatedDiskMedium implements StorageMedium {
     powerCut(0);
   }
 
-  /** Of what was not made durable each sector and name survives with that probability. */
+  /**
+   * Cuts the power. Each unsynced sector and directory entry survives with probability {@code
+   * survival}.
+   */
   void powerCut(double survival) {
     dieAll();
     disk.powerCut(survival);

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * The duties of every storage, as tests: extend this, say what the storage is kept on, and run it.
+ * Conformance tests for a storage implementation. Extend this class and implement {@code medium()}.
  *
  * <pre>{@code
  * class MyStorageTest extends StorageConformance {
@@ -25,22 +25,25 @@ import org.junit.jupiter.api.Test;
  * }
  * }</pre>
  *
- * A storage that is built on {@link io.bowline.raft.disk.Disk} is also killed and failed at each of
- * its changes to the disk. One that has a medium of its own implements {@link StorageMedium} and
- * says which deaths it survives; the tests that it cannot take are skipped with a reason.
- * Everything is drawn from fixed seeds: a failure comes again.
+ * <p>For a storage built on {@link io.bowline.raft.disk.Disk}, the tests also inject a crash or I/O
+ * error at every disk mutation. For any other storage, implement {@link StorageMedium} and declare
+ * whether it survives process kills and power cuts; tests that do not apply are skipped with a
+ * reason. All random choices use fixed seeds, so failures are reproducible.
  */
 public abstract class StorageConformance extends StorageDeaths {
   private static final int ENDLESS = 2_000;
   private static final int LARGE = 24_000;
 
-  /** Changes before which a life ends whose recovery is then struck at each change of its own. */
+  /**
+   * The first disk mutation at which the recovery tests crash the workload. They advance in strides
+   * and, after each crash, inject a fault at every mutation of the recovery.
+   */
   private static final int FIRST = 8;
 
   private static final int STRIDE = 15;
   private static final int ENOUGH = 80;
 
-  /** For JUnit, which makes one for each test. */
+  /** Creates the test instance; JUnit calls this once per test. */
   protected StorageConformance() {}
 
   private SimulatedDiskMedium disk(long seed) {
@@ -49,7 +52,10 @@ public abstract class StorageConformance extends StorageDeaths {
     return ((SimulatedDiskMedium) medium).another(seed);
   }
 
-  /** For rules: appends, ballots, overwrites, idle times and enough bytes for a second segment. */
+  /**
+   * Runs appends, term and vote writes, overwrites and an idle call, with enough data to need a
+   * second segment. Returns false at the first failed write.
+   */
   private static boolean live(StorageDriver storage) {
     return storage.trySave(new Ballot(1, StorageFixture.SELF)) == null
         && storage.tryAppend(TestEntries.commands(1, 1, 2, 100)) == null
@@ -65,7 +71,10 @@ public abstract class StorageConformance extends StorageDeaths {
         && storage.tryAppend(TestEntries.commands(7, 3, 3, 40)) == null;
   }
 
-  /** A place whose process has lived until that strike; {@code null} if it is behind the end. */
+  /**
+   * Runs the workload up to the crash point. Returns {@code null} if the workload finishes without
+   * reaching it.
+   */
   private @Nullable StorageFixture struck(long seed, CrashPoint strike) throws StorageException {
     StorageFixture place = place(disk(seed));
     SimulatedDiskMedium medium = (SimulatedDiskMedium) place.medium();
@@ -76,7 +85,7 @@ public abstract class StorageConformance extends StorageDeaths {
     } catch (SimulatedCrash killed) {
       return place;
     }
-    assertTrue(strike.at() < ENDLESS, "a short life changes the disk without end");
+    assertTrue(strike.at() < ENDLESS, "the workload made too many disk mutations");
     return medium.current().isStruck() ? place : null;
   }
 
@@ -84,7 +93,7 @@ public abstract class StorageConformance extends StorageDeaths {
     ((SimulatedDiskMedium) place.medium()).powerCut(survival);
   }
 
-  /** What was recovered is a log like any other: it takes entries, which are durable too. */
+  /** Asserts that a recovered storage accepts new entries and makes them durable. */
   private static void requireUsable(StorageFixture place, StorageDriver storage, String story)
       throws StorageException {
     storage.saveNextTerm(null);
@@ -99,7 +108,7 @@ public abstract class StorageConformance extends StorageDeaths {
     for (End how : List.of(End.KILL, End.POWER_CUT)) {
       int at = 1;
       for (StorageFixture place = struck(at, CrashPoint.kill(at)); place != null; ) {
-        String story = how + " before change " + at + " of the disk";
+        String story = how + " before disk mutation " + at;
         if (how == End.KILL) {
           place.medium().killProcess();
         } else {
@@ -109,7 +118,7 @@ public abstract class StorageConformance extends StorageDeaths {
         at++;
         place = struck(at, CrashPoint.kill(at));
       }
-      assertTrue(at > 1, "a storage that never changes its disk");
+      assertTrue(at > 1, "the storage never wrote to its disk");
     }
   }
 
@@ -118,19 +127,20 @@ public abstract class StorageConformance extends StorageDeaths {
     int at = 1;
     for (StorageFixture place = struck(at, CrashPoint.tear(at)); place != null; ) {
       lose(place, 1);
-      place.recover("write " + at + " ended after half of its sectors");
+      place.recover("write " + at + " was torn after half of its sectors");
       place = struck(++at, CrashPoint.tear(at));
     }
     at = 1;
     for (StorageFixture place = struck(at, CrashPoint.kill(at)); place != null; ) {
       lose(place, 0.5);
-      String story = "a power cut before change " + at + " took half of the sectors";
+      String story =
+          "a power cut before disk mutation " + at + " lost half of the unsynced sectors";
       requireUsable(place, place.recover(story), story);
       place = struck(++at, CrashPoint.kill(at));
     }
   }
 
-  /** durability D-e. */
+  /** After a write or fsync fails, every later write must fail too (durability D-e). */
   @Test
   final void afterAFailedWriteOrForceNothingIsCompletedAnyMore() throws StorageException {
     int poisoned = 0;
@@ -138,16 +148,16 @@ public abstract class StorageConformance extends StorageDeaths {
       int at = 1;
       boolean struck = true;
       while (struck) {
-        assertTrue(at < ENDLESS, "a short life changes the disk without end");
+        assertTrue(at < ENDLESS, "the workload made too many disk mutations");
         StorageFixture place = place(disk(at));
         StorageDriver storage = place.bootstrap();
         CrashingDisk process = ((SimulatedDiskMedium) place.medium()).current();
         process.arm(CrashPoint.fail(at));
         boolean whole = live(storage);
         struck = process.isStruck();
-        String story = "write or force " + at + " failed";
+        String story = "write or fsync " + at + " failed";
         if (!whole) {
-          assertTrue(struck, "a write failed on a whole disk");
+          assertTrue(struck, "a write failed although no fault was injected");
           requirePoisoned(place, storage, story);
           poisoned++;
         }
@@ -158,15 +168,18 @@ public abstract class StorageConformance extends StorageDeaths {
         at++;
       }
     }
-    assertTrue(poisoned > 0, "no failed write or force was ever told");
+    assertTrue(poisoned > 0, "the storage never reported an injected write or fsync failure");
   }
 
-  /** Beside the model: what fails is not under way. */
+  /**
+   * Asserts that further writes fail. They bypass the model, because they must leave nothing on
+   * disk.
+   */
   private void requirePoisoned(StorageFixture place, StorageDriver storage, String story) {
     StorageDriver.Pending ballot = new StorageDriver.Pending(() -> {});
     storage.storage().saveBallot(new Ballot(9, StorageFixture.STRANGER), ballot);
-    requireFailure(ballot, "a ballot after " + story);
-    if (place.model().ballot().term() > 0) { // else nobody may append
+    requireFailure(ballot, "a term and vote write after " + story);
+    if (place.model().ballot().term() > 0) { // Appends are not allowed in term 0.
       StorageDriver.Pending append = new StorageDriver.Pending(() -> {});
       storage.storage().append(List.of(TestEntries.commands(1, 1, 1, 33)), 0, append);
       requireFailure(append, "an append after " + story);
@@ -177,7 +190,7 @@ public abstract class StorageConformance extends StorageDeaths {
     assertNotNull(pending.require(patience(), what).failure(), what + " was reported as durable");
   }
 
-  /** Recovery changes the disk too, and is done again from wherever it was cut. */
+  /** Recovery also writes to the disk, so it must be restartable after a crash at any point. */
   @Test
   final void aDeathInRecoveryIsRecoveredFrom() throws StorageException {
     for (int before = FIRST; before < ENOUGH; before += STRIDE) {
@@ -190,9 +203,14 @@ public abstract class StorageConformance extends StorageDeaths {
         place.medium().killProcess();
         SimulatedDiskMedium medium = (SimulatedDiskMedium) place.medium();
         StorageProvider process = medium.process(CrashPoint.kill(at));
-        String story = "change " + before + ", then change " + at + " of the recovery";
+        String story =
+            "disk mutation "
+                + before
+                + " of the workload, then mutation "
+                + at
+                + " of the recovery";
         struck = !opens(place, process, story);
-        assertTrue(at < ENDLESS, "recovery changes the disk without end");
+        assertTrue(at < ENDLESS, "recovery made too many disk mutations");
         if (at % 2 == 0) {
           lose(place, at % 4 == 0 ? 0 : 0.5);
         } else {
@@ -205,7 +223,10 @@ public abstract class StorageConformance extends StorageDeaths {
     }
   }
 
-  /** Opens it, which must be legal; false if it dies in that. */
+  /**
+   * Opens the storage and checks it against the model. Returns false if the process crashes while
+   * doing so.
+   */
   private static boolean opens(StorageFixture place, StorageProvider process, String story)
       throws StorageException {
     try {
@@ -216,7 +237,9 @@ public abstract class StorageConformance extends StorageDeaths {
     }
   }
 
-  /** durability D-e, D-h: what could not be made durable is not served. */
+  /**
+   * A storage must not serve recovered data that it failed to make durable (durability D-e, D-h).
+   */
   @Test
   final void aRecoveryThatCannotWriteDoesNotServe() throws StorageException {
     int refused = 0;
@@ -229,19 +252,19 @@ public abstract class StorageConformance extends StorageDeaths {
         }
         place.medium().killProcess();
         SimulatedDiskMedium medium = (SimulatedDiskMedium) place.medium();
-        String story = "write or force " + at + " of the recovery failed";
+        String story = "write or fsync " + at + " of the recovery failed";
         try {
           place.requireLegal(place.resume(medium.process(CrashPoint.fail(at))), story);
         } catch (StorageException said) {
           refused++;
         }
         struck = medium.current().isStruck();
-        assertTrue(at < ENDLESS, "recovery changes the disk without end");
+        assertTrue(at < ENDLESS, "recovery made too many disk mutations");
         lose(place, 0);
         place.recover("a power cut after " + story);
       }
     }
-    assertTrue(refused > 0, "no failure in a recovery was ever told");
+    assertTrue(refused > 0, "recovery never reported an injected I/O failure");
   }
 
   @Test
@@ -254,21 +277,24 @@ public abstract class StorageConformance extends StorageDeaths {
         try {
           place.bootstrap(medium.process(CrashPoint.kill(at)));
         } catch (SimulatedCrash killed) {
-          // what is left is looked at below
+          // Expected. The state left on disk is checked below.
         }
         struck = medium.current().isStruck();
-        assertTrue(at < ENDLESS, "a bootstrap changes the disk without end");
+        assertTrue(at < ENDLESS, "bootstrap made too many disk mutations");
         lose(place, survival);
         StorageProvider next = medium.process();
         StorageDriver storage = next.exists() ? place.resume(next) : place.bootstrap(next);
-        place.requireLegal(storage, "a bootstrap that died before change " + at);
+        place.requireLegal(storage, "bootstrap crashed before disk mutation " + at);
         StorageFixture.found(storage.storage());
-        requireUsable(place, storage, "a bootstrap that died before change " + at);
+        requireUsable(place, storage, "bootstrap crashed before disk mutation " + at);
       }
     }
   }
 
-  /** durability D-e: a lack of room is told and waited out, nothing fails and nothing is lost. */
+  /**
+   * On a full disk, the storage must notify its listener and wait for free space, without failing a
+   * write or losing data (durability D-e).
+   */
   @Test
   final void aFullDiskIsToldAndIsNoFailedWrite() throws StorageException {
     StorageFixture place = place(disk(1));
@@ -285,19 +311,22 @@ public abstract class StorageConformance extends StorageDeaths {
       if (end == null) {
         held = append;
       } else {
-        assertNull(end.failure(), "a full disk is no failed write");
-        assertTrue(place.model().lastIndex() < ENDLESS, "a full disk takes entries without end");
+        assertNull(end.failure(), "a full disk must delay the write, not fail it");
+        assertTrue(place.model().lastIndex() < ENDLESS, "appends keep succeeding on a full disk");
       }
     }
-    assertTrue(storage.wasToldOfLack(), "an append waits for room, and nobody was told of it");
+    assertTrue(
+        storage.wasToldOfLack(),
+        "an append is waiting for disk space, but the listener was not notified");
 
     medium.full(false);
     storage.storage().seekRoom();
-    String waited = "the append that waited for room";
+    String waited = "the append that waited for disk space";
     assertNull(held.require(patience(), waited).failure(), waited);
-    assertTrue(!storage.lacksRoom(), "there is room again, and nobody was told of it");
+    assertTrue(
+        !storage.lacksRoom(), "disk space is available again, but the listener was not notified");
     storage.append(TestEntries.commands(place.model().lastIndex() + 1, 1, 1, LARGE));
     lose(place, 0);
-    place.recover("a disk that was full for a while");
+    place.recover("after the disk was temporarily full");
   }
 }

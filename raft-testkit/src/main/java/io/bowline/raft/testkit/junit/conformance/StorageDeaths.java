@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that data outlives a process and a power cut between two calls, and that truncated data
- * never comes back.
+ * Tests that completed writes survive a process kill or power cut, and that overwritten entries
+ * never reappear.
  */
 abstract class StorageDeaths extends StorageFoundings {
   private static final int RANDOM_LIVES = 4;
@@ -23,7 +23,7 @@ abstract class StorageDeaths extends StorageFoundings {
 
   @Test
   final void whatWasCompletedOutlivesTheProcess() throws StorageException {
-    assumeTrue(place().medium().survivesKill(), "the medium does not survive its process");
+    assumeTrue(place().medium().survivesKill(), "the medium does not survive a process kill");
     dieAfterEachCall(End.KILL);
   }
 
@@ -48,7 +48,7 @@ abstract class StorageDeaths extends StorageFoundings {
         }
       }
       end(place, storage, how);
-      place.recover(how + " after " + calls + " calls that were completed");
+      place.recover(how + " after " + calls + " completed calls");
     }
   }
 
@@ -65,7 +65,7 @@ abstract class StorageDeaths extends StorageFoundings {
         storage.saveNextTerm(null);
         storage.append(TestEntries.commands(4, 2, 1, 60));
         end(place, storage, how);
-        String story = how + " after an overwrite from 4 on";
+        String story = how + " after overwriting from index 4";
         StorageDriver next = place.recover(story);
         next.append(TestEntries.commands(5, 2, 1, 60));
         end(place, next, again);
@@ -74,7 +74,10 @@ abstract class StorageDeaths extends StorageFoundings {
     }
   }
 
-  /** §5.2: a node votes once in a term, so a ballot that was completed is never forgotten. */
+  /**
+   * A node may vote only once per term, so a saved term and vote must never be lost (Raft paper
+   * §5.2).
+   */
   @Test
   final void aBallotNeverGoesBack() throws StorageException {
     for (End how : endsOf(medium())) {
@@ -87,32 +90,43 @@ abstract class StorageDeaths extends StorageFoundings {
           storage.save(last);
           end(place, storage, how);
           storage = place.resume();
-          assertEquals(last, storage.storage().ballot(), how + " after a ballot");
+          assertEquals(last, storage.storage().ballot(), how + " after saving the term and vote");
         }
       }
       for (int start = 0; start < 3; start++) {
         end(place, storage, how);
         storage = place.resume();
-        assertEquals(last, storage.storage().ballot(), how + " without a ballot between");
+        assertEquals(
+            last,
+            storage.storage().ballot(),
+            how + " with no term and vote write since the last restart");
       }
     }
   }
 
-  /** durability D-h: nothing is durable because it was read. */
+  /**
+   * Data read during recovery may exist only in the page cache, so recovery must make it durable
+   * (durability D-h).
+   */
   @Test
   final void whatAStartHasFoundOutlivesAPowerCut() throws StorageException {
     StorageMedium first = place().medium();
-    assumeTrue(first.survivesKill() && first.survivesPowerCut(), "the medium survives no death");
+    assumeTrue(
+        first.survivesKill() && first.survivesPowerCut(),
+        "the medium must survive both a process kill and a power cut");
     if (first instanceof SimulatedDiskMedium) {
       for (int at = 1; foundOutlives(CrashPoint.kill(at)); at++) {
-        assertTrue(at < 1_000, "appends change the disk without end");
+        assertTrue(at < 1_000, "the appends made too many disk mutations");
       }
     } else {
       foundOutlives(CrashPoint.NEVER);
     }
   }
 
-  /** False if that strike is behind the end of the story. */
+  /**
+   * Crashes during an append, recovers, cuts the power and recovers again. Returns whether the
+   * crash point was reached.
+   */
   private boolean foundOutlives(CrashPoint strike) throws StorageException {
     StorageFixture place = place();
     StorageDriver storage = inTermOne(place);
@@ -125,16 +139,16 @@ abstract class StorageDeaths extends StorageFoundings {
       storage.append(TestEntries.commands(5, 1, 4, 900));
       struck = false;
     } catch (SimulatedCrash killed) {
-      // what it has written is in the page cache now, and nowhere else
+      // Expected. Unsynced data now exists only in the page cache.
     }
     place.medium().killProcess();
-    place.recover("killed in an append, " + strike);
+    place.recover("killed during an append at " + strike);
     place.medium().powerCut();
-    place.recover("a power cut right after the start that followed " + strike);
+    place.recover("a power cut right after recovering from " + strike);
     return struck;
   }
 
-  /** Random calls, ends and starts beside the model. */
+  /** Compares the storage with the model across random operations, crashes and restarts. */
   @Test
   final void aLongLifeEqualsTheModel() throws StorageException {
     for (int seed = 1; seed <= RANDOM_LIVES; seed++) {
@@ -166,7 +180,7 @@ abstract class StorageDeaths extends StorageFoundings {
     long last = place.model().lastIndex();
     long first = last + 1;
     if (last > 0 && random.nextInt(4) == 0) {
-      storage.saveNextTerm(null); // nobody overwrites entries of his own term
+      storage.saveNextTerm(null); // An overwrite always comes from a later term.
       first = Math.max(1, last - random.nextInt(6));
     }
     EntryBatch[] batches = new EntryBatch[1 + random.nextInt(3)];

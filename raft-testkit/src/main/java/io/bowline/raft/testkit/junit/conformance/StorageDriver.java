@@ -24,8 +24,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open storage as a log stage uses it: one write at a time, the next when the one before was
- * completed, and beside it the model of what it must hold.
+ * Drives an open storage as the log stage does, with one write in flight at a time, and mirrors
+ * each write in a {@link StorageModel}. Used by the test thread; completions may arrive on other
+ * threads.
  */
 final class StorageDriver {
   private static final int READ_BYTES = 64 << 10;
@@ -62,12 +63,12 @@ final class StorageDriver {
     return toldOfLack;
   }
 
-  /** Makes it durable; it must not fail. */
+  /** Saves the term and vote, and asserts that the write succeeds. */
   void save(Ballot ballot) {
-    assertNull(trySave(ballot), "a ballot failed on a whole disk");
+    assertNull(trySave(ballot), "saving the term and vote failed on a healthy disk");
   }
 
-  /** The next term, with or without a vote. */
+  /** Saves the next term with the given vote, or with no vote if it is null. */
   void saveNextTerm(@Nullable Peer vote) {
     save(new Ballot(model.ballot().term() + 1, vote));
   }
@@ -77,9 +78,9 @@ final class StorageDriver {
     return write(done -> storage.saveBallot(ballot, done));
   }
 
-  /** One group commit; it must not fail. */
+  /** Appends the batches as one group commit, and asserts that the write succeeds. */
   void append(EntryBatch... batches) {
-    assertNull(tryAppend(batches), "an append failed on a whole disk");
+    assertNull(tryAppend(batches), "an append failed on a healthy disk");
   }
 
   @Nullable IOException tryAppend(EntryBatch... batches) {
@@ -89,7 +90,7 @@ final class StorageDriver {
   }
 
   void idle() {
-    assertNull(tryIdle(), "the group fell idle, and that failed on a whole disk");
+    assertNull(tryIdle(), "idle() failed on a healthy disk");
   }
 
   @Nullable IOException tryIdle() {
@@ -100,19 +101,25 @@ final class StorageDriver {
     Pending pending = new Pending(this::succeeded);
     call.accept(pending);
     if (dead.getAsBoolean()) {
-      throw new SimulatedCrash(); // whatever it says, nobody is left to hear it
+      throw new SimulatedCrash(); // The process has crashed, so the write's result is irrelevant.
     }
     return await(pending);
   }
 
-  /** In the instant it is told: what dies a moment later was acknowledged all the same. */
+  /**
+   * Updates the model inside the completion callback, because the write counts as acknowledged even
+   * if the process crashes right afterwards.
+   */
   private void succeeded() {
     if (!dead.getAsBoolean()) {
       model.completed();
     }
   }
 
-  /** A write that waits for room goes on when it is asked to seek some. */
+  /**
+   * Waits for the write and returns its failure, if any. While the disk is full, keeps asking the
+   * storage to recheck for free space.
+   */
   private @Nullable IOException await(Pending pending) {
     long deadline = System.nanoTime() + patience.toNanos();
     End told = pending.poll(lacksRoom ? SEEK_ROOM_MILLIS : patience.toMillis());
@@ -128,7 +135,7 @@ final class StorageDriver {
     return told.failure();
   }
 
-  /** Begins an append and does not wait for its end. */
+  /** Starts an append without waiting for it to complete. */
   Pending beginAppend(EntryBatch batch) {
     Pending pending = new Pending(this::succeeded);
     model.begin(List.of(batch));
@@ -136,7 +143,7 @@ final class StorageDriver {
     return pending;
   }
 
-  /** All entries, as reads of moderate length give them. */
+  /** Reads all entries, in chunks of {@link #READ_BYTES}. */
   List<Framed> readAll() throws StorageException {
     return readFrom(1, storage.log().last().index());
   }
@@ -145,30 +152,30 @@ final class StorageDriver {
     List<Framed> found = new ArrayList<>();
     for (long next = first; next <= last; next = first + found.size()) {
       EntryBatch batch = storage.read(next, READ_BYTES);
-      assertFalse(batch.isEmpty(), "there is no entry " + next + " of " + last);
-      assertEquals(next, batch.firstIndex(), "the first index of what was read");
+      assertFalse(batch.isEmpty(), "entry " + next + " is missing from a log that ends at " + last);
+      assertEquals(next, batch.firstIndex(), "first index of the batch read");
       found.addAll(TestEntries.of(batch));
     }
     return found;
   }
 
-  /** What is there now is what was completed. */
+  /** Asserts that the storage holds exactly the entries in the model. */
   void requireModel() throws StorageException {
-    assertEquals(model.log(), readFrom(1, model.lastIndex()), "the entries");
+    assertEquals(model.log(), readFrom(1, model.lastIndex()), "stored entries");
     assertEquals(
         List.of(),
         TestEntries.of(storage.read(model.lastIndex() + 1, READ_BYTES)),
-        "behind the end");
+        "entries after the last index");
   }
 
   void close() {
     storage.close();
   }
 
-  /** How a write ended. */
+  /** The result of a write. {@code failure} is null on success. */
   record End(@Nullable IOException failure) {}
 
-  /** Remembers how a write ended, and how often it was told. */
+  /** Records every completion of one write, so that tests can also detect duplicate completions. */
   static final class Pending implements Completion {
     private final BlockingQueue<End> told = new LinkedBlockingQueue<>();
     private final Runnable onSuccess;
@@ -185,17 +192,17 @@ final class StorageDriver {
       told.add(new End(failure));
     }
 
-    /** How it ended; {@code null} if nobody has said within that time. */
+    /** Returns the write's result, or {@code null} on timeout. */
     @Nullable End poll(long millis) {
       try {
         return told.poll(millis, TimeUnit.MILLISECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new IllegalStateException("interrupted while a write was awaited", e);
+        throw new IllegalStateException("interrupted while waiting for a write", e);
       }
     }
 
-    /** How it ended; fails if nobody says within that time. */
+    /** Returns the write's result, or fails the test on timeout. */
     End require(Duration patience, String what) {
       End end = poll(patience.toMillis());
       if (end == null) {

@@ -19,7 +19,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** One group's storage through its starts and deaths, and the model of what it must hold. */
+/**
+ * Opens one group's storage across restarts and crashes, and checks its contents against a {@link
+ * StorageModel}.
+ */
 final class StorageFixture {
   static final ClusterId CLUSTER = ClusterId.of("conformance");
   static final GroupId GROUP = GroupId.of("kit");
@@ -56,26 +59,26 @@ final class StorageFixture {
     return bootstrap(medium.process());
   }
 
-  /** Made, and founded at once. */
+  /** Creates the storage and marks its bootstrap as complete. */
   StorageDriver bootstrap(StorageProvider process) throws StorageException {
     StorageDriver storage = fresh(process);
     found(storage.storage());
     return storage;
   }
 
-  /** Made, and nothing else. */
+  /** Creates the storage without completing its bootstrap. */
   StorageDriver fresh(StorageProvider process) throws StorageException {
     return opened(process.bootstrap(CLUSTER, GROUP, NODE, INITIAL, random));
   }
 
-  /** Makes the founding complete, if it is not. */
+  /** Marks the bootstrap as complete, unless it already is. */
   static void found(RaftStorage storage) throws StorageException {
     if (!storage.identity().founding().isComplete()) {
       storage.saveFounding(Founding.complete(record(storage)));
     }
   }
 
-  /** A founding record that names this storage's directory and a stranger's. */
+  /** Returns a bootstrap membership with the incarnations of this replica and one peer. */
   static Membership record(RaftStorage storage) {
     return INITIAL
         .naming(NODE, storage.identity().incarnation())
@@ -98,14 +101,17 @@ final class StorageFixture {
     return new StorageDriver(storage, model, dead, patience);
   }
 
-  /** What it has found may be there by the model, and is believed from now on. */
+  /**
+   * Asserts that the model permits the recovered state, then makes that state the model's new
+   * baseline.
+   */
   void requireLegal(StorageDriver storage, String story) throws StorageException {
     List<Framed> found = storage.readAll();
     assertNull(model.whyNot(found, storage.storage().ballot()), story);
     model.believe(found, storage.storage().ballot());
   }
 
-  /** Opens what is there, which must be legal. */
+  /** Reopens the storage and checks the recovered state against the model. */
   StorageDriver recover(String story) throws StorageException {
     StorageDriver storage = resume();
     requireLegal(storage, story);

@@ -21,12 +21,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * How a storage goes through its founding, and what it knows of starts (identity 1 to 6, 11, 12).
+ * Tests that a storage persists its bootstrap state, boot IDs and fencing (identity 1 to 6, 11,
+ * 12).
  */
 abstract class StorageFoundings extends StorageRules {
   private static final Incarnation MET = StorageFixture.STRANGER.incarnation();
 
-  /** How one life of a process ends. */
+  /** The ways in which a process can stop. */
   enum End {
     CLOSE,
     KILL,
@@ -52,7 +53,9 @@ abstract class StorageFoundings extends StorageRules {
     }
   }
 
-  /** durability O2. */
+  /**
+   * A replica must not store a term, vote or entry until its bootstrap is complete (durability O2).
+   */
   @Test
   final void nothingIsWrittenBeforeTheFoundingIsComplete() throws StorageException {
     StorageFixture place = place();
@@ -72,14 +75,17 @@ abstract class StorageFoundings extends StorageRules {
     assertThrows(
         IllegalStateException.class,
         () -> storage.saveBallot(new Ballot(1, StorageFixture.SELF), failure -> {}),
-        "a ballot before the founding is complete");
+        "saving a term and vote must fail before bootstrap is complete");
     assertThrows(
         IllegalStateException.class,
         () -> storage.append(List.of(TestEntries.commands(1, 1, 1, 10)), 0, failure -> {}),
-        "an entry before the founding is complete");
+        "appending must fail before bootstrap is complete");
   }
 
-  /** Each step is durable when its call returns, and a complete founding stands for ever. */
+  /**
+   * Each bootstrap step is durable when its call returns, and a completed bootstrap cannot be
+   * changed.
+   */
   @Test
   final void theFoundingIsKept() throws StorageException {
     for (End how : endsOf(medium())) {
@@ -102,7 +108,9 @@ abstract class StorageFoundings extends StorageRules {
     }
   }
 
-  /** What an old copy of a peer is known by. */
+  /**
+   * A node stores the boot IDs of its peers to detect a peer that was restored from an old copy.
+   */
   @Test
   final void theStartsOfOthersAreRemembered() throws StorageException {
     for (End how : endsOf(medium())) {
@@ -118,7 +126,10 @@ abstract class StorageFoundings extends StorageRules {
     }
   }
 
-  /** A counter alone proves nothing: a copy that is started twice has a higher one. */
+  /**
+   * The restart counter alone cannot reveal a restored copy, because restarting the copy raises its
+   * counter too.
+   */
   @Test
   final void eachStartHasANonceThatOnlyItsDirectoryHolds() throws StorageException {
     StorageFixture place = place();
@@ -128,10 +139,12 @@ abstract class StorageFoundings extends StorageRules {
       Identity now = storage.storage().identity();
       starts.add(now.current());
       for (StartPair earlier : starts) {
-        assertTrue(now.holds(earlier), "start " + start + " forgot " + earlier);
+        assertTrue(now.holds(earlier), "boot " + start + " lost the earlier boot ID " + earlier);
         assertFalse(now.holds(new StartPair(earlier.counter(), earlier.nonce() + 1)));
       }
-      assertFalse(now.holds(new StartPair(start + 1, now.current().nonce())), "not started yet");
+      assertFalse(
+          now.holds(new StartPair(start + 1, now.current().nonce())),
+          "a future boot ID must not be recognized");
       storage.close();
       storage = place.resume();
     }
@@ -145,11 +158,13 @@ abstract class StorageFoundings extends StorageRules {
       StorageFixture place = place();
       StorageDriver storage = inTermOne(place);
 
-      storage.storage().fence("n2 remembers a start that this directory does not");
+      storage.storage().fence("n2 remembers a boot ID that this replica does not have");
 
       StorageDriver.Pending vote = new StorageDriver.Pending(() -> {});
       storage.storage().saveBallot(new Ballot(9, StorageFixture.SELF), vote);
-      assertNotNull(vote.require(patience(), "a vote of a copy").failure(), "a copy may not vote");
+      assertNotNull(
+          vote.require(patience(), "a vote on a fenced storage").failure(),
+          "a fenced storage must not save a vote");
       end(place, storage, how);
       StorageException said = assertThrows(StorageException.class, place::resume);
       assertTrue(String.valueOf(said.getMessage()).contains("n2 remembers"), said.getMessage());

@@ -5,42 +5,56 @@ import io.bowline.raft.storage.StorageProvider;
 import java.util.function.Function;
 
 /**
- * The medium below a storage, in the hands of the kit: processes come and go on it, and it may lose
- * its power. Used by one thread.
+ * The device or service that holds the data of the storage under test. The conformance tests use it
+ * to simulate process starts, process kills and power cuts. Called from one thread.
  */
 public interface StorageMedium extends AutoCloseable {
-  /** The storage's place as a process sees it that starts now; nothing is opened yet. */
+  /**
+   * Returns the storage provider that a newly started process would use, without opening the
+   * storage.
+   */
   StorageProvider process();
 
-  /** Whether what was completed outlives {@link #killProcess}; if not, it is never called. */
+  /**
+   * Returns whether completed writes survive {@link #killProcess}. If false, the tests never call
+   * that method.
+   */
   default boolean survivesKill() {
     return false;
   }
 
-  /** Whether what was completed outlives {@link #powerCut}; if not, it is never called. */
+  /**
+   * Returns whether completed writes survive {@link #powerCut}. If false, the tests never call that
+   * method.
+   */
   default boolean survivesPowerCut() {
     return false;
   }
 
-  /** The process dies without a word: the kit calls nothing more that it had opened. */
+  /**
+   * Simulates a process kill. The tests make no further calls, not even {@code close}, on any
+   * storage that the process opened.
+   */
   default void killProcess() {
-    throw new UnsupportedOperationException("survivesKill() says that this cannot be asked");
+    throw new UnsupportedOperationException(
+        "override killProcess() if survivesKill() returns true");
   }
 
-  /** The machine loses its power: what was written and not made durable may be gone. */
+  /** Simulates a power cut, which may lose data that was written but not made durable. */
   default void powerCut() {
-    throw new UnsupportedOperationException("survivesPowerCut() says that this cannot be asked");
+    throw new UnsupportedOperationException(
+        "override powerCut() if survivesPowerCut() returns true");
   }
 
-  /** The test is over. */
+  /** Releases the medium's resources after the test. */
   @Override
   default void close() {}
 
   /**
-   * A simulated disk for a storage that is built on {@link Disk}: it survives both deaths, and the
-   * kit strikes in the middle of the storage's own calls to it.
+   * Returns a simulated disk for a storage that is built on {@link Disk}. It supports process kills
+   * and power cuts, and lets the tests inject faults into individual disk operations.
    *
-   * @param place makes the place on the disk as one process sees it; called once for each process
+   * @param place creates the storage provider on the given disk; called once per simulated process
    */
   static StorageMedium onDisk(Function<Disk, StorageProvider> place) {
     return new SimulatedDiskMedium(place, 1);

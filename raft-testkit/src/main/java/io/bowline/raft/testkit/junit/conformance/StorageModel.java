@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of a storage, so simple that it is plainly right: a list of entries, a ballot, and the
- * one write that is under way. A write that was not completed may have left nothing, all of it, or
- * its first entries.
+ * Reference model of a storage: a list of entries, the term and vote, and at most one write in
+ * flight. After a crash, any prefix of the in-flight write may be present, including none or all of
+ * it.
  */
 final class StorageModel {
   private List<Framed> log = new ArrayList<>();
@@ -38,7 +38,7 @@ final class StorageModel {
     voting = next;
   }
 
-  /** What is under way is durable. */
+  /** Marks the in-flight write as durable. */
   void completed() {
     if (appending != null) {
       log = with(appending, Integer.MAX_VALUE);
@@ -50,7 +50,10 @@ final class StorageModel {
     }
   }
 
-  /** The log after the first so many entries of these batches. */
+  /**
+   * Returns the log that results from appending only the first {@code entries} entries of the
+   * batches.
+   */
   private List<Framed> with(List<EntryBatch> batches, int entries) {
     List<Framed> after = new ArrayList<>(log);
     int left = entries;
@@ -66,10 +69,15 @@ final class StorageModel {
     return after;
   }
 
-  /** Why a start may not have found this; {@code null} if it may. */
+  /** Returns why the recovered state is invalid, or {@code null} if it is valid. */
   @Nullable String whyNot(List<Framed> found, Ballot foundBallot) {
     if (!foundBallot.equals(ballot) && !foundBallot.equals(voting)) {
-      return "found " + foundBallot + ", completed was " + ballot + ", under way " + voting;
+      return "recovered "
+          + foundBallot
+          + ", but expected the saved "
+          + ballot
+          + " or the in-flight "
+          + voting;
     }
     int begun = appending == null ? 0 : appending.stream().mapToInt(EntryBatch::count).sum();
     for (int entries = 0; entries <= begun; entries++) {
@@ -77,13 +85,13 @@ final class StorageModel {
         return null;
       }
     }
-    return "found "
+    return "recovered "
         + found.size()
-        + " entries, completed were "
+        + " entries, with "
         + log.size()
-        + ", under way "
+        + " acknowledged and "
         + appending
-        + "; the first difference to what was completed is at index "
+        + " in flight; the first difference from the acknowledged log is at index "
         + firstDifference(found)
         + ": "
         + at(found, firstDifference(found))
@@ -104,7 +112,10 @@ final class StorageModel {
     return index > entries.size() ? "nothing" : entries.get(index - 1).toString();
   }
 
-  /** From now on what was found is what is there: a start makes it durable (durability D-h). */
+  /**
+   * Adopts the recovered state, which must never be lost because recovery makes it durable
+   * (durability D-h).
+   */
   void believe(List<Framed> found, Ballot foundBallot) {
     log = new ArrayList<>(found);
     ballot = foundBallot;

@@ -30,17 +30,17 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the promise of each call of the storage's interface, without any death. */
+/** Tests the contract of each storage method in the absence of crashes. */
 abstract class StorageRules {
   private static final int LARGE = 300_000;
   private static final int APPENDS_BESIDE_READS = 150;
 
   private final List<StorageMedium> media = new ArrayList<>();
 
-  /** A new, empty place for one storage; asked for several times by one test. */
+  /** Returns a new, empty medium for one storage. A test may call this several times. */
   protected abstract StorageMedium medium();
 
-  /** How long a write may take before it counts as never completed; 10 s if not overridden. */
+  /** Returns the timeout for one write. The default is 10 seconds. */
   protected Duration patience() {
     return Duration.ofSeconds(10);
   }
@@ -59,7 +59,7 @@ abstract class StorageRules {
     media.forEach(StorageMedium::close);
   }
 
-  /** A storage in term 1, in which nodes may write entries. */
+  /** Bootstraps a storage and advances it to term 1, so that entries can be appended. */
   final StorageDriver inTermOne(StorageFixture place) throws StorageException {
     StorageDriver storage = place.bootstrap();
     storage.saveNextTerm(StorageFixture.SELF);
@@ -75,8 +75,9 @@ abstract class StorageRules {
 
     assertEquals(Ballot.NONE, storage.storage().ballot());
     assertEquals(LogShape.EMPTY, storage.storage().log());
-    assertTrue(storage.storage().read(1, 1000).isEmpty(), "an entry in an empty log");
-    assertEquals(1, storage.storage().identity().startCounter(), "the first start");
+    assertTrue(storage.storage().read(1, 1000).isEmpty(), "a new log must be empty");
+    assertEquals(
+        1, storage.storage().identity().startCounter(), "restart counter after the first boot");
     storage.close();
     assertTrue(place.medium().process().exists(), "no storage exists after the bootstrap");
   }
@@ -95,7 +96,7 @@ abstract class StorageRules {
 
     assertThrows(StorageException.class, place::bootstrap);
 
-    place.recover("after a bootstrap that was refused");
+    place.recover("after a rejected second bootstrap");
   }
 
   @Test
@@ -114,7 +115,7 @@ abstract class StorageRules {
     assertThrows(
         StorageException.class,
         () -> process.resume(cluster, group, node, new Prng(2)),
-        () -> cluster + ", " + group + ", " + node + " opened the storage of another");
+        () -> "resume accepted the wrong identity " + cluster + ", " + group + ", " + node);
   }
 
   @Test
@@ -123,7 +124,10 @@ abstract class StorageRules {
     StorageProvider process = place.medium().process();
     StorageDriver storage = place.bootstrap(process);
 
-    assertThrows(StorageException.class, () -> place.resume(process), "opened twice");
+    assertThrows(
+        StorageException.class,
+        () -> place.resume(process),
+        "opening an already open storage must fail");
     storage.close();
     place.resume(process).close();
   }
@@ -145,7 +149,9 @@ abstract class StorageRules {
       again.close();
       assertEquals(before.incarnation(), now.incarnation());
       assertEquals(StorageFixture.INITIAL, now.list());
-      assertTrue(now.startCounter() > before.startCounter(), before + " came again: " + now);
+      assertTrue(
+          now.startCounter() > before.startCounter(),
+          "the restart counter did not increase from " + before + " to " + now);
       before = now;
     }
   }
@@ -176,13 +182,14 @@ abstract class StorageRules {
     for (long first = 1; first <= 20; first++) {
       for (long maxBytes : new long[] {1, 139, 140, 141, 500, 1_000, 100_000}) {
         EntryBatch batch = storage.storage().read(first, maxBytes);
-        String story = "from " + first + " on, at most " + maxBytes + " bytes, gave " + batch;
+        String story = "read(" + first + ", " + maxBytes + ") returned " + batch;
         assertFalse(batch.isEmpty(), story);
         assertEquals(first, batch.firstIndex(), story);
         assertTrue(batch.count() == 1 || batch.byteLength() <= maxBytes, story);
       }
     }
-    assertTrue(storage.storage().read(21, 100_000).isEmpty(), "entries behind the end");
+    assertTrue(
+        storage.storage().read(21, 100_000).isEmpty(), "a read after the last index must be empty");
     storage.requireModel();
   }
 
@@ -231,7 +238,8 @@ abstract class StorageRules {
   }
 
   private void requireDone(StorageDriver.Pending pending) {
-    assertNull(pending.require(patience(), "a write").failure(), "a write failed on a whole disk");
+    assertNull(
+        pending.require(patience(), "a write").failure(), "a write failed on a healthy disk");
   }
 
   @Test
@@ -288,12 +296,12 @@ abstract class StorageRules {
 
     for (int start = 0; start < 6; start++) {
       StorageDriver again = place.resume();
-      place.requireLegal(again, "start " + (start + 2) + " without a write between");
+      place.requireLegal(again, "boot " + (start + 2) + " with no writes since the first boot");
       again.close();
     }
   }
 
-  /** The interface lets other threads read while one write is under way. */
+  /** The storage contract allows other threads to read while a write is in flight. */
   @Test
   final void readsMayRunBesideWrites() throws Exception {
     StorageDriver storage = inTermOne(place());
@@ -303,17 +311,17 @@ abstract class StorageRules {
     Thread reader =
         new Thread(() -> readWhileItGrows(storage, reading, problem), "conformance-reader");
     reader.start();
-    assertTrue(reading.await(30, TimeUnit.SECONDS), "a read hangs");
+    assertTrue(reading.await(30, TimeUnit.SECONDS), "the first read timed out");
 
     for (int index = 2; index <= APPENDS_BESIDE_READS; index++) {
       storage.append(TestEntries.commands(index, 1, 1, 500));
     }
 
     reader.join(TimeUnit.SECONDS.toMillis(30));
-    assertFalse(reader.isAlive(), "a read hangs beside writes");
+    assertFalse(reader.isAlive(), "a read timed out during concurrent writes");
     Throwable found = problem.get();
     if (found != null) {
-      throw new AssertionError("a read beside writes went wrong", found);
+      throw new AssertionError("a read failed during concurrent writes", found);
     }
     storage.requireModel();
   }
@@ -329,10 +337,11 @@ abstract class StorageRules {
           EntryBatch expected = TestEntries.commands(entry.id().index(), 1, 1, 500);
           assertEquals(TestEntries.of(expected).get(0), entry);
         }
-        assertFalse(batch.isEmpty(), "nothing at " + seen + ", where an entry was read before");
+        assertFalse(batch.isEmpty(), "entry " + seen + " was readable earlier but is now missing");
         seen = (int) Math.max(seen, batch.lastIndex());
         reading.countDown();
-        assertTrue(System.nanoTime() < deadline, "entries that were completed are not read");
+        assertTrue(
+            System.nanoTime() < deadline, "completed entries did not become readable in time");
       }
     } catch (StorageException | RuntimeException | AssertionError e) {
       problem.set(e);

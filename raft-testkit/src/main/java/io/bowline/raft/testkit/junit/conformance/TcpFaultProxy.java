@@ -9,7 +9,7 @@ import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A relay between two ports of this machine that can be held, connection by connection, or cut. */
+/** A loopback TCP proxy that can stall or break its connections. Thread-safe. */
 final class TcpFaultProxy implements Cable {
   private static final int BUFFER = 16 << 10;
 
@@ -58,7 +58,7 @@ final class TcpFaultProxy implements Cable {
               try {
                 task.run();
               } catch (IOException | InterruptedException over) {
-                // the connection has ended, and so does the thread
+                // The socket is closed, so this thread has no more work.
               }
             },
             "conformance-cable");

@@ -10,9 +10,12 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Entries whose bytes follow from index and term, so that no two are alike and none is kept. */
+/**
+ * Creates log entries whose payloads are derived from their index and term, so that tests can
+ * recompute the expected bytes instead of storing them.
+ */
 final class TestEntries {
-  /** An entry as it lies in the log: its place and its frame, header included. */
+  /** An entry's ID and its encoded frame, including the header. */
   record Framed(EntryId id, ByteBuffer frame) {
     @Override
     public String toString() {
@@ -22,7 +25,7 @@ final class TestEntries {
 
   private TestEntries() {}
 
-  /** Commands of one term, each with a payload of so many bytes. */
+  /** Returns {@code count} commands of one term, each with a payload of length {@code bytes}. */
   static EntryBatch commands(long first, long term, int count, int bytes) {
     EntryBatch.Builder builder =
         EntryBatch.builder(
@@ -33,14 +36,14 @@ final class TestEntries {
     return builder.build();
   }
 
-  /** One entry of any type. */
+  /** Returns a batch with a single entry of the given type. */
   static EntryBatch one(long index, long term, EntryType type, byte[] payload) {
     return EntryBatch.builder(new EntryId(index, term), 1, payload.length, time(index, term))
         .add(type, payload)
         .build();
   }
 
-  /** Replicated time grows along the log. */
+  /** Returns a replicated timestamp that increases with the term and index. */
   private static long time(long index, long term) {
     return term * 1_000_000_000L + index * 1_000;
   }
@@ -57,7 +60,7 @@ final class TestEntries {
     return payload;
   }
 
-  /** A payload that an entry of this type may have. */
+  /** Returns a valid payload for the entry type. */
   static byte[] payloadOf(EntryType type, long index, long term) {
     return switch (type) {
       case COMMAND -> payload(index, term, 40);
@@ -69,7 +72,7 @@ final class TestEntries {
     };
   }
 
-  /** The batch, entry for entry. */
+  /** Splits a batch into its individual entries. */
   static List<Framed> of(EntryBatch batch) {
     List<Framed> entries = new ArrayList<>(batch.count());
     if (batch.isEmpty()) {
@@ -85,7 +88,7 @@ final class TestEntries {
     return entries;
   }
 
-  /** All frames of the batch, one behind the other. */
+  /** Returns the concatenated frames of the batch. */
   static ByteBuffer bytes(EntryBatch batch) {
     ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(batch.byteLength()));
     batch.writeTo(all::put);

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
 /**
- * The duties of every transport, as tests: extend this, say how one is made, and run it.
+ * Conformance tests for a transport implementation. Extend this class and implement {@code create}.
  *
  * <pre>{@code
  * class MyTransportTest extends TransportConformance {
@@ -33,14 +33,15 @@ import org.junit.jupiter.api.Test;
  * }
  * }</pre>
  *
- * The interface allows a transport to lose, delay and repeat; what passes these tests does so only
- * where a connection breaks or a queue is full, and says so where it can. Between two transports
- * over TCP the kit lays a {@link Cable} in order to be a slow peer or a broken connection.
+ * <p>The transport interface permits lost, delayed and duplicated messages. These tests are
+ * stricter: they tolerate such faults only when a connection breaks or a queue is full, and require
+ * the transport to report the drops that it knows about. They simulate slow peers and broken
+ * connections with a {@link Cable} proxy.
  */
 public abstract class TransportConformance extends TransportWordRules {
   private static final int CHUNK = 16 << 10;
 
-  /** For JUnit, which makes one for each test. */
+  /** Creates the test instance; JUnit calls this once per test. */
   protected TransportConformance() {}
 
   @Test
@@ -60,7 +61,7 @@ public abstract class TransportConformance extends TransportWordRules {
   private void requireApart(TransportTestHost n1, TransportTestHost n2) {
     assertFalse(
         await(() -> n1.send(n2, n1.beat(1)) || !n1.connected().isEmpty(), aWhile()),
-        "who was refused is connected");
+        "a rejected peer is connected");
     assertEquals(List.of(), n2.received());
   }
 
@@ -68,13 +69,13 @@ public abstract class TransportConformance extends TransportWordRules {
   final void whomTheHandlerRefusesPassesNothingUntilItIsWelcome() throws IOException {
     TransportTestHost n1 = start("n1").serves();
     TransportTestHost n2 = start("n2").serves();
-    n2.judge = directory -> "a stranger to the group";
+    n2.judge = directory -> "not a member of the group";
 
     n1.knows(n2);
 
-    until("the handler is asked", () -> !n2.told().isEmpty());
+    until("the handler is called", () -> !n2.events().isEmpty());
     requireApart(n1, n2);
-    untilBothSay("a stranger to the group");
+    untilBothSay("not a member of the group");
     n2.judge = directory -> null;
     untilOpen(n1, n2);
   }
@@ -87,7 +88,7 @@ public abstract class TransportConformance extends TransportWordRules {
 
     n1.knows(n2);
 
-    until("the handler is asked", () -> !n1.told().isEmpty());
+    until("the handler is called", () -> !n1.events().isEmpty());
     requireApart(n1, n2);
     untilBothSay("a restored copy");
   }
@@ -127,18 +128,20 @@ public abstract class TransportConformance extends TransportWordRules {
     }
     untilOpen(n1, n2);
 
-    until("the second group passes", () -> n1.transport.send(second, n2.peer(second), n1.beat(22)));
+    until(
+        "a send in the second group succeeds",
+        () -> n1.transport.send(second, n2.peer(second), n1.beat(22)));
 
-    until("its message arrives", () -> n2.rounds().contains(22L));
+    until("the second group's message arrives", () -> n2.rounds().contains(22L));
     for (TransportTestHost.Told.Received one : n2.received()) {
       boolean isSecond = one.message() instanceof Message.Heartbeat beat && beat.round() == 22;
       GroupId group = isSecond ? second : TransportTestHost.GROUP;
-      assertEquals(group, one.group(), "of which group it is");
-      assertEquals(n1.peer(group), one.from(), "whose it is");
+      assertEquals(group, one.group(), "group of the message");
+      assertEquals(n1.peer(group), one.from(), "sender of the message");
     }
     assertFalse(
         n1.transport.send(third, n2.peer(third), n1.beat(33)),
-        "a group that is not served there passes");
+        "a send succeeded for a group that the peer has not opened");
   }
 
   @Test
@@ -148,19 +151,22 @@ public abstract class TransportConformance extends TransportWordRules {
     n1.knows(n2);
     untilOpen(n1, n2);
 
-    int links = n2.told(TransportTestHost.Told.Admitted.class).size();
+    int links = n2.events(TransportTestHost.Told.Admitted.class).size();
     n2.transport.closeGroup(TransportTestHost.GROUP);
     until(
-        "its links are closed", () -> n2.told(TransportTestHost.Told.Closed.class).size() == links);
-    until("nothing passes", () -> !n1.send(n2, n1.beat(1)));
+        "the group's links are closed",
+        () -> n2.events(TransportTestHost.Told.Closed.class).size() == links);
+    until("sends to the closed group fail", () -> !n1.send(n2, n1.beat(1)));
     int before = n2.received().size();
     assertFalse(
         await(() -> n1.send(n2, n1.beat(2)) || n2.received().size() > before, aWhile()),
-        "a group that was closed receives");
+        "a closed group still receives messages");
     n2.serves(TransportTestHost.GROUP, 2);
 
-    until("it is connected anew", () -> lastConnected(n1, n2));
-    until("and passes", () -> n1.send(n2, n1.beat(3)) && n2.rounds().contains(3L));
+    until("n1 connects to the reopened group", () -> lastConnected(n1, n2));
+    until(
+        "a heartbeat reaches the reopened group",
+        () -> n1.send(n2, n1.beat(3)) && n2.rounds().contains(3L));
   }
 
   private static boolean lastConnected(TransportTestHost host, TransportTestHost other) {
@@ -176,14 +182,16 @@ public abstract class TransportConformance extends TransportWordRules {
     untilOpen(n1, before);
     String address = before.transport.address();
     before.close();
-    until("it is gone", () -> !n1.send(before, n1.beat(1)));
+    until("sends to the stopped peer fail", () -> !n1.send(before, n1.beat(1)));
 
     TransportTestHost after =
         start(address, "n2", TransportTestHost.CLUSTER, TransportTestHost.MAX_MESSAGE_BYTES);
     after.serves(TransportTestHost.GROUP, 2);
 
-    until("it is connected anew", () -> lastConnected(n1, after));
-    until("and passes", () -> n1.send(after, n1.beat(2)) && after.rounds().contains(2L));
+    until("n1 connects to the restarted peer", () -> lastConnected(n1, after));
+    until(
+        "a heartbeat reaches the restarted peer",
+        () -> n1.send(after, n1.beat(2)) && after.rounds().contains(2L));
   }
 
   @Test
@@ -194,14 +202,16 @@ public abstract class TransportConformance extends TransportWordRules {
     untilOpen(n1, n2);
     for (long i = 1; i <= 500; i++) {
       boolean sent = n1.send(n2, n1.beat(i)) && n1.send(n2, append(n1, EntryBatch.EMPTY));
-      assertTrue(sent || i > 1, "the connection was open");
+      assertTrue(sent || i > 1, "the first send on an open connection failed");
     }
 
     n2.close();
 
-    until("the other side sees it", () -> !n1.send(n2, n1.beat(1)));
-    assertFalse(await(() -> n2.late() > 0, aWhile()), "something was told after close() returned");
-    assertFalse(n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1)), "sent after close");
+    until("sends to the closed peer fail", () -> !n1.send(n2, n1.beat(1)));
+    assertFalse(
+        await(() -> n2.late() > 0, aWhile()), "the handler was called after close() returned");
+    assertFalse(
+        n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1)), "a send succeeded after close()");
     n2.close();
   }
 
@@ -214,8 +224,10 @@ public abstract class TransportConformance extends TransportWordRules {
 
     cable.cut();
 
-    until("a new replication begins", () -> n1.connected().size() >= 2);
-    until("and passes", () -> n1.send(n2, n1.beat(3)) && n2.rounds().contains(3L));
+    until("the replication stream reconnects", () -> n1.connected().size() >= 2);
+    until(
+        "a heartbeat arrives after reconnecting",
+        () -> n1.send(n2, n1.beat(3)) && n2.rounds().contains(3L));
   }
 
   @Test
@@ -228,7 +240,9 @@ public abstract class TransportConformance extends TransportWordRules {
 
     assertTrue(n1.send(n2, append(n1, TestEntries.commands(1, 1, 1, 900_000))));
 
-    until("a heartbeat overtakes", () -> n1.send(n2, n1.beat(7)) && n2.rounds().contains(7L));
+    until(
+        "a heartbeat overtakes the stalled entries",
+        () -> n1.send(n2, n1.beat(7)) && n2.rounds().contains(7L));
     cable.holdAfter(Long.MAX_VALUE);
   }
 
@@ -245,14 +259,15 @@ public abstract class TransportConformance extends TransportWordRules {
     Thread filler = new Thread(() -> filling.complete(fill(n1, n2, taken)), "conformance-filler");
     filler.setDaemon(true);
     filler.start();
-    assertTrue(await(filling::isDone, patience()), "send blocks where a peer is slow");
+    assertTrue(await(filling::isDone, patience()), "send() blocked on a slow peer");
     assertTrue(
-        result(filling), () -> "over " + mostBytesThatWait() + " bytes wait for a slow peer");
+        result(filling),
+        () -> "more than " + mostBytesThatWait() + " bytes are queued for a slow peer");
     cable.holdAfter(Long.MAX_VALUE);
 
-    until("all that was not dropped arrives", () -> appended(n2).size() >= taken.size());
-    assertEquals(taken, appended(n2), "what was taken, in order");
-    until("there is room again", () -> n1.send(n2, append(n1, EntryBatch.EMPTY)));
+    until("all accepted messages arrive", () -> appended(n2).size() >= taken.size());
+    assertEquals(taken, appended(n2), "accepted messages must arrive in order");
+    until("the send queue accepts messages again", () -> n1.send(n2, append(n1, EntryBatch.EMPTY)));
   }
 
   private static boolean result(CompletableFuture<Boolean> filling)
@@ -260,7 +275,10 @@ public abstract class TransportConformance extends TransportWordRules {
     return filling.get(1, TimeUnit.SECONDS);
   }
 
-  /** True if at last one was dropped. */
+  /**
+   * Sends until the transport rejects a message. Returns false if it accepts everything up to the
+   * queue limit.
+   */
   private boolean fill(TransportTestHost from, TransportTestHost to, List<Long> taken) {
     EntryBatch chunk = TestEntries.commands(1, 1, 1, CHUNK);
     long most = mostBytesThatWait() / CHUNK;
@@ -274,7 +292,9 @@ public abstract class TransportConformance extends TransportWordRules {
     return false;
   }
 
-  /** By commit index, which is what tells them apart here. */
+  /**
+   * Returns the commit indexes of the received appends, which this test uses as sequence numbers.
+   */
   private static List<Long> appended(TransportTestHost peer) {
     return peer.appends().stream().map(Message.AppendEntries::commit).toList();
   }

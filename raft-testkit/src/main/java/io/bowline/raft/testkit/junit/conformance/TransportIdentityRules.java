@@ -18,9 +18,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that each stream belongs to one directory (identity 5, 12, 15): words come in order,
- * nothing passes before it is let in, and what belongs to one directory never goes to another of
- * the same name.
+ * Tests that each stream is bound to one replica (identity 5, 12, 15). Handshake messages arrive in
+ * order, no Raft message is delivered before the peer is admitted, and a message never reaches
+ * another incarnation of the same node ID.
  */
 abstract class TransportIdentityRules extends TransportRules {
   private static final long SECOND = 2;
@@ -41,15 +41,18 @@ abstract class TransportIdentityRules extends TransportRules {
   private static void requireHandshake(TransportTestHost host, TransportTestHost other) {
     Map<GroupLink, List<Class<?>>> words = new HashMap<>();
     Map<GroupLink, Long> numbers = new HashMap<>();
-    for (TransportTestHost.Told.Said one : host.told(TransportTestHost.Told.Said.class)) {
+    for (TransportTestHost.Told.Said one : host.events(TransportTestHost.Told.Said.class)) {
       GroupLink link = one.link();
       words.computeIfAbsent(link, l -> new ArrayList<>()).add(one.word().getClass());
-      assertEquals(other.id, link.peer(), "who said it");
+      assertEquals(other.id, link.peer(), "sender of the handshake message");
       assertEquals(TransportTestHost.GROUP, link.group());
       long number = numbers.computeIfAbsent(link, l -> one.word().number());
-      assertEquals(number, one.word().number(), "each word repeats the number of the hello");
+      assertEquals(
+          number,
+          one.word().number(),
+          "each handshake message must repeat the number of the Hello");
     }
-    assertEquals(4, words.size(), "two connections that were dialled, two that were accepted");
+    assertEquals(4, words.size(), "expected two outbound and two inbound connections");
     words.forEach(
         (link, said) ->
             assertEquals(
@@ -57,21 +60,23 @@ abstract class TransportIdentityRules extends TransportRules {
                     ? List.of(GroupWord.Answer.class, GroupWord.Confirmed.class)
                     : List.of(GroupWord.Hello.class, GroupWord.Confirm.class),
                 said,
-                () -> "the words of " + link));
+                () -> "handshake messages on " + link));
     assertEquals(
         List.of(other.peer(TransportTestHost.GROUP)),
         host.connected(),
-        "once, for its entries to the other");
+        "the outbound replication stream must connect exactly once");
     assertInstanceOf(
-        TransportTestHost.Told.Admitted.class, firstOfMessages(host), "before all messages");
+        TransportTestHost.Told.Admitted.class,
+        firstOfMessages(host),
+        "the peer must be admitted before any message is delivered");
     for (TransportTestHost.Told.Received one : host.received()) {
-      assertEquals(other.peer(TransportTestHost.GROUP), one.from(), "the directory that sends");
+      assertEquals(other.peer(TransportTestHost.GROUP), one.from(), "sending replica");
     }
   }
 
-  /** The first that was told but for words. */
+  /** Returns the first event that is a peer admission or a received Raft message. */
   private static TransportTestHost.Told firstOfMessages(TransportTestHost host) {
-    return host.told().stream()
+    return host.events().stream()
         .filter(
             t ->
                 t instanceof TransportTestHost.Told.Admitted
@@ -84,18 +89,18 @@ abstract class TransportIdentityRules extends TransportRules {
   final void nothingPassesBeforeItIsAdmitted() throws IOException {
     TransportTestHost n1 = start("n1").serves();
     TransportTestHost n2 = start("n2").serves();
-    n1.admitsAt = GroupWord.Answer.class; // too early: the other side has let nobody in
+    n1.admitsAt = GroupWord.Answer.class; // n1 admits n2 early, while n2 never admits n1.
     n2.admitsAt = null;
 
     n1.knows(n2);
 
-    until("it is sent by who has let in", () -> n1.send(n2, n1.beat(1)));
+    until("n1 can send after admitting n2", () -> n1.send(n2, n1.beat(1)));
     assertFalse(
         await(
             () ->
                 n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1)) || !n2.received().isEmpty(),
             aWhile()),
-        "a message passes a side that has let nobody in");
+        "n2 sent or received a message without admitting the peer");
   }
 
   @Test
@@ -107,13 +112,15 @@ abstract class TransportIdentityRules extends TransportRules {
     untilOpen(first, n2);
     TransportTestHost second = start("n1").serves(TransportTestHost.GROUP, SECOND);
     second.knows(n2);
-    until("the second is let in", () -> second.send(n2, second.beat(2)));
-    until("what it sends is its own", () -> isFrom(n2, 2, second));
+    until("the second incarnation is admitted", () -> second.send(n2, second.beat(2)));
+    until("the heartbeat is attributed to the second incarnation", () -> isFrom(n2, 2, second));
 
     assertTrue(n2.send(first, new Message.HeartbeatReply(n2.id, 1, 1, 11)));
     assertTrue(n2.send(second, new Message.HeartbeatReply(n2.id, 1, 1, 12)));
 
-    until("each has its answer", () -> first.messages().size() + second.messages().size() == 2);
+    until(
+        "each incarnation receives its reply",
+        () -> first.messages().size() + second.messages().size() == 2);
     assertEquals(List.of(new Message.HeartbeatReply(n2.id, 1, 1, 11)), first.messages());
     assertEquals(List.of(new Message.HeartbeatReply(n2.id, 1, 1, 12)), second.messages());
   }
@@ -136,16 +143,21 @@ abstract class TransportIdentityRules extends TransportRules {
     untilOpen(first, n2);
     TransportTestHost second = start("n1").serves(TransportTestHost.GROUP, SECOND);
     second.knows(n2);
-    until("the second is let in", () -> second.send(n2, second.beat(2)));
+    until("the second incarnation is admitted", () -> second.send(n2, second.beat(2)));
 
     second.close();
 
-    until("it is gone", () -> !n2.send(second, new Message.HeartbeatReply(n2.id, 1, 1, 12)));
+    until(
+        "sends to the closed second incarnation fail",
+        () -> !n2.send(second, new Message.HeartbeatReply(n2.id, 1, 1, 12)));
     assertTrue(
-        n2.send(first, new Message.HeartbeatReply(n2.id, 1, 1, 11)), "the first lost its way");
-    until("the first has its answer", () -> !first.messages().isEmpty());
+        n2.send(first, new Message.HeartbeatReply(n2.id, 1, 1, 11)),
+        "the first incarnation became unreachable");
+    until("the first incarnation receives its reply", () -> !first.messages().isEmpty());
     assertEquals(
-        List.of(), first.told(TransportTestHost.Told.Closed.class), "the first lost a stream");
+        List.of(),
+        first.events(TransportTestHost.Told.Closed.class),
+        "a stream of the first incarnation was closed");
   }
 
   @Test
@@ -155,20 +167,23 @@ abstract class TransportIdentityRules extends TransportRules {
     older.knows(n2);
     n2.knows(older);
     untilOpen(older, n2);
-    TransportTestHost newer = start("n1").serves(); // as after a break that n2 has not seen
+    // Simulates a reconnect before n2 notices the disconnect.
+    TransportTestHost newer = start("n1").serves();
 
     newer.knows(n2);
 
     until(
-        "the older one for entries ends",
+        "the older replication stream is closed",
         () ->
-            older.told(TransportTestHost.Told.Closed.class).stream()
+            older.events(TransportTestHost.Told.Closed.class).stream()
                 .anyMatch(t -> t.link().isForEntries()));
     newer.close();
-    until("and dials again", () -> older.connected().size() >= 2);
-    until("and passes", () -> older.send(n2, older.beat(9)) && n2.rounds().contains(9L));
+    until("the older transport reconnects", () -> older.connected().size() >= 2);
     until(
-        "and is answered",
+        "a heartbeat arrives after reconnecting",
+        () -> older.send(n2, older.beat(9)) && n2.rounds().contains(9L));
+    until(
+        "a reply arrives after reconnecting",
         () ->
             n2.send(older, new Message.HeartbeatReply(n2.id, 1, 1, 9))
                 && older.messages().contains(new Message.HeartbeatReply(n2.id, 1, 1, 9)));
@@ -181,20 +196,26 @@ abstract class TransportIdentityRules extends TransportRules {
     n1.knows(n2);
     untilOpen(n1, n2);
     Peer other = new Peer(n1.id, TransportTestHost.directory(n1.id, SECOND).incarnation());
-    n2.transport.reset(TransportTestHost.GROUP, other, "what another directory said");
+    n2.transport.reset(TransportTestHost.GROUP, other, "invalid message from another incarnation");
     assertFalse(
-        await(() -> !n1.told(TransportTestHost.Told.Closed.class).isEmpty(), aWhile()),
-        "the streams of another directory end");
+        await(() -> !n1.events(TransportTestHost.Told.Closed.class).isEmpty(), aWhile()),
+        "the reset closed the streams of a different incarnation");
 
-    n2.transport.reset(
-        TransportTestHost.GROUP, n1.peer(TransportTestHost.GROUP), "a term that cannot be");
+    n2.transport.reset(TransportTestHost.GROUP, n1.peer(TransportTestHost.GROUP), "invalid term");
 
-    until("both end", () -> n1.told(TransportTestHost.Told.Closed.class).size() >= 2);
-    until("at both ends", () -> n2.told(TransportTestHost.Told.Closed.class).size() >= 2);
-    until("they are dialled again", () -> n1.connected().size() >= 2);
-    until("and pass", () -> n1.send(n2, n1.beat(3)) && n2.rounds().contains(3L));
-    until("also entries", () -> n1.send(n2, append(n1, EntryBatch.EMPTY)));
-    untilBothSay("a term that cannot be");
+    until(
+        "both streams close on n1",
+        () -> n1.events(TransportTestHost.Told.Closed.class).size() >= 2);
+    until(
+        "both streams close on n2",
+        () -> n2.events(TransportTestHost.Told.Closed.class).size() >= 2);
+    until("n1 reconnects", () -> n1.connected().size() >= 2);
+    until(
+        "a heartbeat arrives after reconnecting",
+        () -> n1.send(n2, n1.beat(3)) && n2.rounds().contains(3L));
+    until(
+        "entries can be sent after reconnecting", () -> n1.send(n2, append(n1, EntryBatch.EMPTY)));
+    untilBothSay("invalid term");
   }
 
   @Test
@@ -203,17 +224,20 @@ abstract class TransportIdentityRules extends TransportRules {
     TransportTestHost n2 = start("n2");
     n1.knows(n2);
     until(
-        "it is time for a hello",
+        "the control link opens",
         () ->
-            n1.told(TransportTestHost.Told.Opened.class).stream()
+            n1.events(TransportTestHost.Told.Opened.class).stream()
                 .anyMatch(one -> !one.link().isForEntries()));
     assertFalse(
-        await(() -> n1.send(n2, n1.beat(1)), aWhile()), "a group that is not served passes");
-    assertEquals(List.of(), n2.told(), "told of a group that is not served");
+        await(() -> n1.send(n2, n1.beat(1)), aWhile()),
+        "a send succeeded for a group that the peer has not opened");
+    assertEquals(List.of(), n2.events(), "the handler was called for a group that is not open");
 
     n2.serves();
 
-    until("it passes", () -> n1.send(n2, n1.beat(2)) && n2.rounds().contains(2L));
+    until(
+        "a heartbeat arrives after the group opens",
+        () -> n1.send(n2, n1.beat(2)) && n2.rounds().contains(2L));
   }
 
   @Test

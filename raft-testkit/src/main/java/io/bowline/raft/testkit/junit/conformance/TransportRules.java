@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Tests the messages between two hosts that are welcome to each other. */
+/** Tests message delivery between two hosts that accept each other's handshake. */
 abstract class TransportRules extends TransportSetting {
   private static final int BEATS = 2_000;
   private static final int APPENDS = 300;
@@ -51,10 +51,10 @@ abstract class TransportRules extends TransportSetting {
             new Message.AppendReply(n2.id, 4, 2, false, 7, 9, List.of(new TermRun(3, 1, 9))));
 
     for (Message request : requests) {
-      assertTrue(n1.send(n2, request), () -> "was dropped: " + request);
+      assertTrue(n1.send(n2, request), () -> "the transport dropped " + request);
     }
     for (Message reply : replies) {
-      assertTrue(n2.send(n1, reply), () -> "was dropped: " + reply);
+      assertTrue(n2.send(n1, reply), () -> "the transport dropped " + reply);
     }
 
     until("all requests arrive", () -> n2.messages().containsAll(requests));
@@ -87,7 +87,7 @@ abstract class TransportRules extends TransportSetting {
     sent.add(joined);
 
     for (EntryBatch batch : sent) {
-      assertTrue(n1.send(n2, append(n1, batch)), () -> "was dropped: " + batch);
+      assertTrue(n1.send(n2, append(n1, batch)), () -> "the transport dropped " + batch);
       until("entries arrive: " + batch, () -> holds(n2, batch));
     }
   }
@@ -112,7 +112,10 @@ abstract class TransportRules extends TransportSetting {
     return batches(peer).stream().map(EntryBatch::firstIndex).toList();
   }
 
-  /** What a host joins in one message is its own limit; one frame is taken by everybody. */
+  /**
+   * A host's message size limit applies to the batches that it sends. It must still accept a single
+   * larger entry from a peer.
+   */
   @Test
   final void aFrameIsTakenWhateverThePeersBatches() throws IOException {
     TransportTestHost n1 = start("n1").serves();
@@ -122,12 +125,13 @@ abstract class TransportRules extends TransportSetting {
     int connections = n1.connected().size();
     EntryBatch large = TestEntries.commands(1, 1, 1, 5 << 20);
 
-    assertTrue(n1.send(n2, append(n1, large)), "one frame over the peer's limit was dropped");
+    assertTrue(
+        n1.send(n2, append(n1, large)), "a single entry above the peer's batch limit was dropped");
 
-    until("it arrives", () -> holds(n2, large));
+    until("the large entry arrives", () -> holds(n2, large));
     assertTrue(n1.send(n2, append(n1, TestEntries.commands(2, 1, 1, 10))));
-    until("the next one arrives", () -> firstIndexes(n2).contains(2L));
-    assertEquals(connections, n1.connected().size(), "a large frame breaks the connection");
+    until("the following entry arrives", () -> firstIndexes(n2).contains(2L));
+    assertEquals(connections, n1.connected().size(), "the large entry caused a reconnect");
   }
 
   @Test
@@ -148,13 +152,16 @@ abstract class TransportRules extends TransportSetting {
       }
     }
 
-    until("all that was not dropped arrives", () -> counted(n2).size() >= beats.size());
+    until("all accepted heartbeats arrive", () -> counted(n2).size() >= beats.size());
     until("all entries arrive", () -> firstIndexes(n2).size() >= appends.size());
-    assertEquals(beats, counted(n2), "heartbeats, in order");
-    assertEquals(appends, firstIndexes(n2), "entries, in order");
+    assertEquals(beats, counted(n2), "heartbeats must arrive once and in order");
+    assertEquals(appends, firstIndexes(n2), "entries must arrive once and in order");
   }
 
-  /** Without round 0, by which it was opened: more than one of it may be on its way. */
+  /**
+   * Returns the received heartbeat rounds except round 0, which connection setup may send several
+   * times.
+   */
   private static List<Long> counted(TransportTestHost peer) {
     return peer.rounds().stream().filter(round -> round > 0).toList();
   }
@@ -176,16 +183,19 @@ abstract class TransportRules extends TransportSetting {
     senders.forEach(Thread::start);
     for (Thread sender : senders) {
       sender.join(TimeUnit.SECONDS.toMillis(30));
-      assertFalse(sender.isAlive(), "send blocks");
+      assertFalse(sender.isAlive(), "send() blocked");
     }
 
     Set<Long> all = new TreeSet<>(sent);
-    until("all that was not dropped arrives", () -> n2.rounds().containsAll(all));
+    until("all accepted heartbeats arrive", () -> n2.rounds().containsAll(all));
     for (long sender = 1; sender <= SENDERS; sender++) {
       long base = sender * 1_000_000L;
       List<Long> ofOne =
           n2.rounds().stream().filter(r -> r / 1_000_000 == base / 1_000_000).toList();
-      assertEquals(ofOne.stream().sorted().distinct().toList(), ofOne, "of one thread, in order");
+      assertEquals(
+          ofOne.stream().sorted().distinct().toList(),
+          ofOne,
+          "each thread's messages must arrive once and in order");
     }
   }
 
@@ -215,7 +225,7 @@ abstract class TransportRules extends TransportSetting {
     assertTrue(n1.send(n2, n1.beat(5)));
 
     Message reply = new Message.HeartbeatReply(n2.id, 1, 1, 5);
-    until("the answer comes back", () -> n1.messages().contains(reply));
+    until("the reply arrives", () -> n1.messages().contains(reply));
   }
 
   @Test
@@ -223,24 +233,25 @@ abstract class TransportRules extends TransportSetting {
     assumeReal();
     TransportTestHost n1 = start("n1").serves();
     TransportTestHost n2 = start("n2").serves();
-    n1.knows(n2); // and n2 knows nobody
+    n1.knows(n2); // n2 has no address for n1.
     untilOpen(n1, n2);
 
-    until("a reply finds its way", () -> n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 5)));
+    until(
+        "sending a reply succeeds", () -> n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 5)));
     until("a reply arrives", () -> !n1.received().isEmpty());
-    assertFalse(n2.send(n1, n2.beat(1)), "a request left on a connection of the peer's");
+    assertFalse(n2.send(n1, n2.beat(1)), "a request was sent on an inbound connection");
   }
 
   @Test
   final void nothingIsSentToWhomTheHostDoesNotKnow() throws IOException {
     TransportTestHost n1 = start("n1").serves();
     TransportTestHost n2 = start("n2").serves();
-    assertFalse(n1.send(n2, n1.beat(1)), "sent to a peer of which nothing was said");
+    assertFalse(n1.send(n2, n1.beat(1)), "a send succeeded to a peer with no configured address");
     n1.knows(n2);
     untilOpen(n1, n2);
 
     n1.knows();
 
-    until("a peer that was forgotten is sent nothing", () -> !n1.send(n2, n1.beat(2)));
+    until("sends to the removed peer fail", () -> !n1.send(n2, n1.beat(2)));
   }
 }

@@ -20,7 +20,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 
-/** Hosts over the transport under test, and how the kit waits. */
+/**
+ * Base class of the transport conformance tests. It manages the test hosts and proxies, and
+ * declares the hooks that an implementer overrides.
+ */
 abstract class TransportSetting {
   private static final long POLL_NANOS = 2_000_000;
 
@@ -28,57 +31,62 @@ abstract class TransportSetting {
   private final List<Cable> cables = new ArrayList<>();
 
   /**
-   * A transport that is not started yet.
+   * Creates a transport without starting it.
    *
-   * @param address where it must be reached, which one that is closed now had; {@code null}: where
-   *     it likes
+   * @param address the address of a closed transport that the new one must reuse, or {@code null}
+   *     for any free address
    */
   protected abstract Transport create(@Nullable String address) throws IOException;
 
   /**
-   * The reasons of all refusals that were logged since the test began, by both sides, one string
-   * each; {@code null} if that cannot be told, and then it is not asked for.
+   * Returns the reason of every connection rejection that either side has logged during this test.
+   * The default, {@code null}, skips the assertions on logging.
    */
   protected @Nullable List<String> refusals() {
     return null;
   }
 
   /**
-   * A cable that leads to that address; {@code null} if there can be none, and the tests that need
-   * one are skipped. If not overridden: a relay over TCP.
+   * Returns a fault-injecting proxy to the address, or {@code null} to skip the tests that need
+   * one. The default is a TCP proxy.
    */
   protected @Nullable Cable cable(String address) throws IOException {
     return Cable.tcp(address);
   }
 
   /**
-   * Whether it only stands for a network: then it lives on one thread and knows its peers by their
-   * place, and what asks for more is skipped.
+   * Returns whether the transport is a single-threaded simulation with fixed peer locations. If
+   * true, the tests that need threads or real addressing are skipped. The default is false.
    */
   protected boolean isSimulated() {
     return false;
   }
 
   final void assumeReal() {
-    assumeFalse(isSimulated(), "a simulated transport");
+    assumeFalse(isSimulated(), "not applicable to a simulated transport");
   }
 
-  /** How many bytes may wait for a peer that is slow; 64 MiB if not overridden. */
+  /**
+   * Returns the maximum number of bytes that the transport may queue for a slow peer. The default
+   * is 64 MiB.
+   */
   protected long mostBytesThatWait() {
     return 64L << 20;
   }
 
-  /** How long something may take before it counts as never; 10 s if not overridden. */
+  /** Returns the timeout for an expected event. The default is 10 seconds. */
   protected Duration patience() {
     return Duration.ofSeconds(10);
   }
 
-  /** How long the kit looks on in order to see that something does not happen; 300 ms. */
+  /**
+   * Returns how long a test waits to confirm that an event does not happen. The default is 300 ms.
+   */
   protected Duration aWhile() {
     return Duration.ofMillis(300);
   }
 
-  /** Waits until it is so; false if it is not so within that time. */
+  /** Waits until the condition holds. Returns false on timeout. */
   protected boolean await(BooleanSupplier condition, Duration atMost) {
     long deadline = System.nanoTime() + atMost.toNanos();
     while (!condition.getAsBoolean()) {
@@ -101,7 +109,9 @@ abstract class TransportSetting {
   }
 
   final void until(String what, BooleanSupplier condition) {
-    assertTrue(await(condition, patience()), () -> "within " + patience() + ": " + what);
+    assertTrue(
+        await(condition, patience()),
+        () -> "timed out after " + patience() + " waiting until " + what);
   }
 
   final TransportTestHost start(String name) throws IOException {
@@ -117,19 +127,20 @@ abstract class TransportSetting {
     return peer;
   }
 
-  /** Messages pass from one to the other, in both kinds of connection. */
+  /** Waits until both the control stream and the replication stream deliver messages. */
   final void untilOpen(TransportTestHost from, TransportTestHost to) {
     until(
         from.id + " reaches " + to.id,
         () -> from.send(to, from.beat(0)) && from.send(to, append(from, EntryBatch.EMPTY)));
-    until("what was sent arrives", () -> to.rounds().contains(0L) && hasAppend(to));
+    until(
+        "the initial heartbeat and append arrive", () -> to.rounds().contains(0L) && hasAppend(to));
   }
 
   private static boolean hasAppend(TransportTestHost peer) {
     return peer.messages().stream().anyMatch(Message.AppendEntries.class::isInstance);
   }
 
-  /** Brings those entries, behind an entry that would stand before them. */
+  /** Builds an AppendEntries message for the entries, with a consistent previous entry ID. */
   static Message append(TransportTestHost from, EntryBatch entries) {
     if (entries.isEmpty()) {
       return new Message.AppendEntries(from.id, 1, 1, EntryId.ZERO, entries, 0);
@@ -139,24 +150,31 @@ abstract class TransportSetting {
     return new Message.AppendEntries(from.id, entries.last().term(), 1, prev, entries, 0);
   }
 
-  /** Two hosts, of which the first dials the second through a cable. */
+  /**
+   * Makes {@code from} dial {@code to} through a proxy. Skips the test if no proxy is available.
+   */
   final Cable wire(TransportTestHost from, TransportTestHost to) throws IOException {
     Cable cable = cable(to.transport.address());
-    assumeTrue(cable != null, "no cable can be laid between these transports");
+    assumeTrue(cable != null, "cable() provides no proxy for this transport");
     if (cable == null) {
-      throw new AssertionError("not assumed");
+      throw new AssertionError("unreachable: the assumption above aborts the test");
     }
     cables.add(cable);
     from.transport.peers(TransportTestHost.GROUP, Map.of(to.id, List.of(cable.address())));
     return cable;
   }
 
-  /** Both sides have said that, where it can be told. */
+  /**
+   * Waits until both sides have logged one rejection that contains all the given strings. Does
+   * nothing if {@link #refusals} returns null.
+   */
   final void untilBothSay(String... words) {
     List<String> known = refusals();
     if (known != null) {
-      until("both sides say why: " + List.of(words), () -> said(words).size() >= 2);
-      assertEquals(2, said(words).size(), () -> "each side says it once: " + said(words));
+      until(
+          "both sides log a rejection containing " + List.of(words), () -> said(words).size() >= 2);
+      assertEquals(
+          2, said(words).size(), () -> "each side must log the rejection once: " + said(words));
     }
   }
 

@@ -28,35 +28,35 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host of which only the transport is real: it says the four words of the handshake, admits whom
- * its judge lets in, and writes down what it is told, in order.
+ * A fake host around the transport under test. It performs the four-message handshake, admits the
+ * peers that {@link #judge} accepts, and records every callback in order. Thread-safe.
  */
 final class TransportTestHost implements TransportHandler {
   static final ClusterId CLUSTER = ClusterId.of("conformance");
   static final GroupId GROUP = GroupId.of("kit");
   static final int MAX_MESSAGE_BYTES = 1 << 20;
 
-  /** A call from the transport, or the host's own step at once after it. */
+  /** A recorded transport callback or peer admission. */
   sealed interface Told {
-    /** Time for a hello. */
+    /** An outbound link opened and is ready for the handshake. */
     record Opened(GroupLink link) implements Told {}
 
-    /** A word. */
+    /** A handshake message arrived. */
     record Said(GroupLink link, GroupWord word) implements Told {}
 
-    /** This host has let that directory in. */
+    /** This host admitted the peer replica on the link. */
     record Admitted(GroupLink link, Peer peer) implements Told {}
 
-    /** The other side refused. */
+    /** The peer rejected the handshake. */
     record Refused(GroupLink link, String reason) implements Told {}
 
-    /** The stream carries the group no more. */
+    /** The group's link closed. */
     record Closed(GroupLink link) implements Told {}
 
-    /** A message. */
+    /** A Raft message arrived. */
     record Received(GroupId group, Peer from, Message message) implements Told {}
 
-    /** A word of another host. */
+    /** A host message arrived. */
     record Heard(NodeId from, Payload word) implements Told {}
   }
 
@@ -69,11 +69,12 @@ final class TransportTestHost implements TransportHandler {
   private boolean closed;
   private int late;
 
-  /** Says why a directory is refused. */
+  /** Returns the reason to reject a replica's handshake, or null to accept it. */
   volatile Function<DirectoryState, @Nullable String> judge = directory -> null;
 
   /**
-   * The word at which it admits: the last two, if all of them stand there; {@code null}: at none.
+   * The handshake message type on which this host admits a peer. {@code GroupWord.class} means the
+   * normal behavior (on Confirm or Confirmed), and {@code null} means never.
    */
   volatile @Nullable Class<? extends GroupWord> admitsAt = GroupWord.class;
 
@@ -92,7 +93,7 @@ final class TransportTestHost implements TransportHandler {
     return host;
   }
 
-  /** What a directory of that name and number says of itself. */
+  /** Returns the identity that the given replica presents in a handshake. */
   static DirectoryState directory(NodeId id, long incarnation) {
     return new DirectoryState(
         new Incarnation(id.hashCode(), incarnation),
@@ -103,14 +104,14 @@ final class TransportTestHost implements TransportHandler {
         "kit");
   }
 
-  /** Serves a group from a directory of that number. */
+  /** Opens the group with the given incarnation. */
   TransportTestHost serves(GroupId group, long incarnation) {
     directories.put(group, directory(id, incarnation));
     transport.openGroup(group);
     return this;
   }
 
-  /** Serves the kit's group from its first directory. */
+  /** Opens the default test group with incarnation 1. */
   TransportTestHost serves() {
     return serves(GROUP, 1);
   }
@@ -124,7 +125,9 @@ final class TransportTestHost implements TransportHandler {
     return this;
   }
 
-  /** Its directory of that group; the first one if it has none. */
+  /**
+   * Returns this host's replica of the group, assuming incarnation 1 if the group was never opened.
+   */
   Peer peer(GroupId group) {
     DirectoryState own = directories.getOrDefault(group, directory(id, 1));
     return new Peer(id, own.incarnation());
@@ -152,7 +155,7 @@ final class TransportTestHost implements TransportHandler {
     note(new Told.Said(link, word));
     DirectoryState own = directories.get(link.group());
     if (own == null) {
-      link.refuse(id + " has no directory of " + link.group());
+      link.refuse(id + " has no replica of " + link.group());
     } else if (word instanceof GroupWord.Hello hello) {
       if (isWelcome(link, hello.self())) {
         link.say(new GroupWord.Answer(link.group(), hello.number(), own, own.start()));
@@ -220,7 +223,7 @@ final class TransportTestHost implements TransportHandler {
 
   @Override
   public void requests(List<ClientRequest> batch, ReplySink replies) {
-    throw new AssertionError("no client is here");
+    throw new AssertionError("unexpected client request: these tests have no clients");
   }
 
   private synchronized void note(Told what) {
@@ -230,7 +233,7 @@ final class TransportTestHost implements TransportHandler {
     }
   }
 
-  /** Closes the transport; what is told from the return of that call on is late. */
+  /** Closes the transport and starts counting any callbacks that still arrive. */
   void close() {
     transport.close();
     synchronized (this) {
@@ -238,36 +241,36 @@ final class TransportTestHost implements TransportHandler {
     }
   }
 
-  /** How much was told after the end. */
+  /** Returns the number of events recorded after the transport was closed. */
   synchronized int late() {
     return late;
   }
 
-  synchronized List<Told> told() {
+  synchronized List<Told> events() {
     return new ArrayList<>(told);
   }
 
-  <T extends Told> List<T> told(Class<T> kind) {
-    return told().stream().filter(kind::isInstance).map(kind::cast).toList();
+  <T extends Told> List<T> events(Class<T> kind) {
+    return events().stream().filter(kind::isInstance).map(kind::cast).toList();
   }
 
-  /** The peers that it has let in on its own connections for entries, each time. */
+  /** Returns the peer of each admission on an outbound replication link, including reconnects. */
   List<Peer> connected() {
-    return told(Told.Admitted.class).stream()
+    return events(Told.Admitted.class).stream()
         .filter(one -> one.link().isDialled() && one.link().isForEntries())
         .map(Told.Admitted::peer)
         .toList();
   }
 
   List<Told.Received> received() {
-    return told(Told.Received.class);
+    return events(Told.Received.class);
   }
 
   List<Message> messages() {
     return received().stream().map(Told.Received::message).toList();
   }
 
-  /** Those of them that bring entries. */
+  /** Returns the received AppendEntries messages that are not empty. */
   List<Message.AppendEntries> appends() {
     List<Message.AppendEntries> appends = new ArrayList<>();
     for (Message message : messages()) {
@@ -278,7 +281,7 @@ final class TransportTestHost implements TransportHandler {
     return appends;
   }
 
-  /** Rounds of the heartbeats that have come, in order. */
+  /** Returns the round numbers of the received heartbeats, in arrival order. */
   List<Long> rounds() {
     List<Long> rounds = new ArrayList<>();
     for (Message message : messages()) {

@@ -22,8 +22,8 @@ abstract class TransportWordRules extends TransportIdentityRules {
 
     untilHeard(n1, n2, word(100));
 
-    n2.told(TransportTestHost.Told.Heard.class)
-        .forEach(one -> assertEquals(n1.id, one.from(), "whose it is"));
+    n2.events(TransportTestHost.Told.Heard.class)
+        .forEach(one -> assertEquals(n1.id, one.from(), "sender of the host message"));
   }
 
   @Test
@@ -33,7 +33,9 @@ abstract class TransportWordRules extends TransportIdentityRules {
     n1.knows(n2);
     untilHeard(n1, n2, word(1));
 
-    assertFalse(n1.transport.sendHostMessage(NodeId.of("n3"), word(2)), "a word for n3 was taken");
+    assertFalse(
+        n1.transport.sendHostMessage(NodeId.of("n3"), word(2)),
+        "a host message for the unknown node n3 was accepted");
   }
 
   @Test
@@ -61,16 +63,18 @@ abstract class TransportWordRules extends TransportIdentityRules {
 
   private TransportTestHost speaker() throws IOException {
     TransportTestHost n1 = start("n1").serves();
-    assumeTrue(n1.transport.supportsHostMessages(), "it carries no words");
+    assumeTrue(n1.transport.supportsHostMessages(), "the transport does not support host messages");
     return n1;
   }
 
   private void untilHeard(TransportTestHost from, TransportTestHost to, Payload word) {
-    until("a word is taken", () -> from.transport.sendHostMessage(to.id, word));
     until(
-        "it arrives as it was said",
+        "the transport accepts the host message",
+        () -> from.transport.sendHostMessage(to.id, word));
+    until(
+        "the host message arrives unchanged",
         () ->
-            to.told(TransportTestHost.Told.Heard.class).stream()
+            to.events(TransportTestHost.Told.Heard.class).stream()
                 .anyMatch(one -> one.word().equals(word)));
   }
 

@@ -1,6 +1,9 @@
 package io.bowline.raft.testkit.junit.conformance;
 
-/** Memory that outlives its process passes: what is bent in {@link WrongMemory} is right here. */
+/**
+ * Checks that {@link MemoryMedium} conforms without the defects that {@link WrongMemory} adds to
+ * it.
+ */
 class BatteryMemoryConformanceTest extends StorageConformance {
   @Override
   protected StorageMedium medium() {

@@ -7,13 +7,13 @@ import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import java.io.IOException;
 
-/** Another disk, as it is but for its forces, which who extends this bends. */
+/** A forwarding disk whose subclasses can override the behavior of fsync. */
 class BentForces extends ForwardingDisk {
   BentForces(Disk disk) {
     super(disk);
   }
 
-  /** Makes it durable. */
+  /** Handles every fsync of a file on this disk. */
   void force(DiskFile file) throws IOException {
     file.force();
   }

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Another storage, as it is; who extends this bends one call. */
+/** Forwards every call to another storage. Subclasses override a method to introduce a defect. */
 class ForwardingStorage implements RaftStorage {
   final RaftStorage storage;
 
@@ -31,7 +31,7 @@ class ForwardingStorage implements RaftStorage {
     this.storage = storage;
   }
 
-  /** Another place, as it is but for what is opened there. */
+  /** A forwarding provider whose subclasses can wrap each storage that it opens. */
   static class Provider implements StorageProvider {
     final StorageProvider place;
 

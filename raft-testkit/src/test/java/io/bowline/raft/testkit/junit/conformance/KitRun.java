@@ -19,7 +19,7 @@ import org.junit.platform.launcher.core.LauncherConfig;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
-/** Runs a class's tests as JUnit would, and says which failed and why. */
+/** Runs a conformance class through JUnit and collects the passed and failed tests. */
 final class KitRun {
   private final Map<String, String> failures = new TreeMap<>();
   private final List<String> passed = new ArrayList<>();
@@ -33,7 +33,10 @@ final class KitRun {
     return run;
   }
 
-  /** JUnit's platform is a module where the testkit is one, and nothing that ships requires it. */
+  /**
+   * Makes the JUnit platform readable on the module path, because the testkit's module descriptor
+   * does not require it.
+   */
   private static void readAllModules() {
     Module own = KitRun.class.getModule();
     for (Module other : ModuleLayer.boot().modules()) {
@@ -41,7 +44,10 @@ final class KitRun {
     }
   }
 
-  /** Apart, so that it is linked when its module can be read. */
+  /**
+   * A separate class, so that the JVM links it only after the JUnit platform module has been made
+   * readable.
+   */
   private static final class Launch implements TestExecutionListener {
     private final KitRun run;
 
@@ -80,7 +86,7 @@ final class KitRun {
     return failures.keySet();
   }
 
-  /** The tests that failed, each with its reason. */
+  /** Returns the failure messages by test name. */
   Map<String, String> failures() {
     return failures;
   }
@@ -89,7 +95,7 @@ final class KitRun {
     return passed;
   }
 
-  /** The names of all tests that a kit has. */
+  /** Returns the names of all test methods of the class, including inherited ones. */
   static Set<String> testsOf(Class<?> kit) {
     Set<String> names = new TreeSet<>();
     for (Class<?> at = kit; at != null; at = at.getSuperclass()) {

@@ -13,15 +13,21 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** A connection between two loopback transports: a bounded queue each way, and a link a group. */
+/**
+ * A connection between two loopback transports, with a bounded queue per direction and a link per
+ * group at each end.
+ */
 final class LoopbackConnection {
-  /** What is said: a word, a message, or a refusal. */
+  /** A queued handshake message, host message, Raft message or rejection. */
   private record Item(GroupId group, Object content, long bytes) {}
 
-  /** The group is refused; or, if it is not served, asked for again later. */
+  /**
+   * Rejects a group's link. {@code notServed} means that the group is not open, and the dialer
+   * should retry later.
+   */
   record Refusal(String reason, boolean notServed) {}
 
-  /** A word of the host itself. */
+  /** A host message, which belongs to no group. */
   record Word(NodeId from, Payload bytes) {}
 
   private static final long HEADER_BYTES = 64;
@@ -66,7 +72,7 @@ final class LoopbackConnection {
     return linksOf(isDialled).get(group);
   }
 
-  /** Made, if there is none. */
+  /** Returns the group's link at one end, creating it if necessary. */
   LoopbackLink makeLink(boolean isDialled, GroupId group) {
     return linksOf(isDialled).computeIfAbsent(group, g -> new LoopbackLink(this, isDialled, g));
   }
@@ -75,7 +81,7 @@ final class LoopbackConnection {
     return linksOf(isDialled).remove(group);
   }
 
-  /** All that one end still has; it has none afterwards. */
+  /** Removes and returns all links at one end. */
   List<LoopbackLink> takeLinks(boolean isDialled) {
     List<LoopbackLink> links = new ArrayList<>(linksOf(isDialled).values());
     linksOf(isDialled).clear();
@@ -94,7 +100,10 @@ final class LoopbackConnection {
     out.add(new Item(TransportTestHost.GROUP, word, HEADER_BYTES + word.bytes().length()));
   }
 
-  /** Sends, or drops: what is large waits only behind nothing. */
+  /**
+   * Queues a message, or drops it if the queue is full. An empty queue accepts a message of any
+   * size.
+   */
   boolean offer(boolean byDialer, GroupId group, Message message) {
     return !closed && (byDialer ? out : back).offer(group, message);
   }
@@ -103,7 +112,7 @@ final class LoopbackConnection {
     return closed;
   }
 
-  /** It broke on the way; neither side has closed it. */
+  /** Returns whether the proxy broke the connection, as opposed to a transport closing it. */
   boolean wasCut() {
     return wasCut;
   }
@@ -121,7 +130,7 @@ final class LoopbackConnection {
     }
   }
 
-  /** What a cable has held may pass. */
+  /** Resumes delivery after the proxy's stall limit has changed. */
   void goOn() {
     out.run();
     back.run();

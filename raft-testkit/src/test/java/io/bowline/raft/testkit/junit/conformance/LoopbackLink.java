@@ -13,13 +13,13 @@ final class LoopbackLink implements GroupLink {
   private final boolean isDialled;
   private final GroupId group;
 
-  /** The newest that the dialer said, at the end that was dialled. */
+  /** The latest Hello from the dialer. Set only at the accepting end. */
   volatile GroupWord.@Nullable Hello hello;
 
-  /** Whether the host knows of it. */
+  /** Whether the transport handler has been notified of this link. */
   volatile boolean isTold;
 
-  /** Whether it is to be opened again, and since which tick. */
+  /** The tick at which the link was rejected, or 0 if no retry is pending. */
   volatile int refusedAtTick;
 
   private volatile @Nullable Peer admitted;

@@ -12,7 +12,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** What lies between the loopback transports of one test: addresses, cables, and what was said. */
+/**
+ * The in-process network shared by the loopback transports of one test: addresses, proxies and
+ * logged rejections.
+ */
 final class LoopbackNet {
   private static final ThreadFactory THREADS =
       task -> {
@@ -24,7 +27,9 @@ final class LoopbackNet {
   final ExecutorService pool = Executors.newCachedThreadPool(THREADS);
   final List<String> refusals = new CopyOnWriteArrayList<>();
 
-  /** Counts all calls of send: a clock that no busy machine bends. */
+  /**
+   * Counts calls to {@code send}. Serves as a logical clock that is independent of machine load.
+   */
   final AtomicLong sends = new AtomicLong();
 
   private final Map<String, LoopbackTransport> listening = new ConcurrentHashMap<>();
@@ -45,7 +50,10 @@ final class LoopbackNet {
     listening.remove(address, transport);
   }
 
-  /** Who answers there, maybe behind a cable. */
+  /**
+   * Returns the transport reachable at the address, directly or through a proxy, or null if there
+   * is none.
+   */
   @Nullable LoopbackTransport at(String address) {
     LoopbackCable cable = cables.get(address);
     return listening.get(cable == null ? address : cable.target);
@@ -61,10 +69,10 @@ final class LoopbackNet {
     return cable;
   }
 
-  /** Both sides log it, once each. */
+  /** Logs the rejection once for each side. */
   void refuse(LoopbackTransport one, LoopbackTransport other, String reason) {
     for (LoopbackTransport side : List.of(one, other)) {
-      String line = side.address() + " says: " + reason;
+      String line = side.address() + " logged: " + reason;
       if (side.tellsRefusals() && !refusals.contains(line)) {
         refusals.add(line);
       }

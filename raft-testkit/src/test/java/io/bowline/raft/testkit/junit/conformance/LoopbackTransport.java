@@ -21,8 +21,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transport within one process, as small as the kit allows: a thread looks every few milliseconds
- * at what is missing, dials and opens links. Right as it is; who extends this bends one thing.
+ * A minimal in-process transport that passes the conformance tests. A background thread opens
+ * missing connections and links every few milliseconds. Subclasses override a hook to introduce a
+ * defect.
  */
 @SuppressWarnings("deprecation") // Checks that the kit accepts the former method names.
 class LoopbackTransport implements Transport {
@@ -47,13 +48,13 @@ class LoopbackTransport implements Transport {
     this.address = address == null ? net.newAddress() : address;
   }
 
-  // What a wrong one bends.
+  // Hooks that faulty subclasses override.
 
   long mostThatWaits() {
     return 1 << 20;
   }
 
-  /** What is told of a message that finds no room. */
+  /** Returns whether {@code send} reports success for a message dropped by a full queue. */
   boolean dropsInSilence() {
     return false;
   }
@@ -66,43 +67,43 @@ class LoopbackTransport implements Transport {
     return message instanceof Message.AppendEntries || message instanceof Message.AppendReply;
   }
 
-  /** Whether a connection that ended so is dialed again. */
+  /** Returns whether to replace the closed connection. */
   boolean redials(LoopbackConnection ended) {
     return true;
   }
 
-  /** Why these two do not talk at all. */
+  /** Returns the reason to reject a connection between the two nodes, or null to accept it. */
   @Nullable String refusal(NodeId expected, LocalNode one, LocalNode other) {
     if (!one.cluster().equals(other.cluster())) {
       return one.node()
-          + " is of cluster "
+          + " belongs to cluster "
           + one.cluster()
-          + ", "
+          + ", but "
           + other.node()
-          + " of cluster "
+          + " belongs to cluster "
           + other.cluster();
     }
     return expected.equals(other.node())
         ? null
-        : "where " + expected + " was expected, " + other.node() + " answers";
+        : "expected node " + expected + ", but reached " + other.node();
   }
 
-  /** Whether the message is dropped for its size. */
+  /** Returns whether to drop the message because of its size. */
   boolean isTooLarge(Message message, LocalNode peer) {
     return false;
   }
 
-  /** Whether what comes is handed over on a link on which nobody was let in. */
+  /** Returns whether incoming messages are dropped until the link's peer is admitted. */
   boolean gates() {
     return true;
   }
 
-  /** Whether that link is the way to that directory. */
+  /** Returns whether messages for the replica should use this link. */
   boolean leadsTo(LoopbackLink link, Peer to) {
     return to.equals(link.admitted());
   }
 
-  /** A directory was let in: what it had before of the same kind is closed. */
+  /** Closes the newly admitted replica's older connections of the same kind. */
   void admitted(LoopbackLink link, Peer peer) {
     for (LoopbackConnection one : link.isDialled() ? dialed : accepted) {
       LoopbackLink older = one.link(link.isDialled(), link.group());
@@ -115,27 +116,27 @@ class LoopbackTransport implements Transport {
     }
   }
 
-  /** Whether a hello on that connection is handed over once its group is served. */
+  /** Returns whether a Hello on this connection is passed to the handler once its group is open. */
   boolean handsOver(LoopbackConnection connection) {
     return true;
   }
 
-  /** Whether a link that was refused, or not served, is opened again later. */
+  /** Returns whether to retry a link that was rejected, or whose group was not open at the peer. */
   boolean asksAgain(boolean notServed) {
     return true;
   }
 
-  /** Where to dial at the n-th attempt. */
+  /** Selects the address to dial for the given attempt. */
   String choose(List<String> addresses, int attempt) {
     return addresses.get(attempt % addresses.size());
   }
 
-  /** Tells the host of a word. */
+  /** Passes a handshake message to the handler. */
   void tell(LoopbackLink link, GroupWord word) {
     handler().said(link, word);
   }
 
-  /** Hands over, unless it is closed. */
+  /** Passes a Raft message to the handler, unless the transport or group is closed. */
   void deliver(GroupId group, Peer from, Message message) {
     synchronized (deliveries) {
       if (!closed && groups.contains(group)) {
@@ -144,14 +145,14 @@ class LoopbackTransport implements Transport {
     }
   }
 
-  // What every transport does.
+  // Transport implementation.
 
   final TransportHandler handler() {
-    return Objects.requireNonNull(handler, "start comes first");
+    return Objects.requireNonNull(handler, "call start() first");
   }
 
   final LocalNode local() {
-    return Objects.requireNonNull(local, "start comes first");
+    return Objects.requireNonNull(local, "call start() first");
   }
 
   final NodeId node() {
@@ -219,7 +220,7 @@ class LoopbackTransport implements Transport {
     return made;
   }
 
-  /** For the first time, or some time after a refusal. */
+  /** Asks the handler to start a handshake if the link is new or its retry delay has elapsed. */
   private void open(LoopbackLink link) {
     synchronized (deliveries) {
       boolean isDue = link.refusedAtTick > 0 && ticks.get() - link.refusedAtTick > PAUSE_TICKS;
@@ -284,7 +285,8 @@ class LoopbackTransport implements Transport {
     boolean passed = link.admitted() != null;
     link.part();
     if (refusal.notServed() && (passed || !link.isDialled())) {
-      link.connection.removeLink(link.isDialled(), link.group()); // made anew at the next look
+      // Recreated on the dialer's next tick.
+      link.connection.removeLink(link.isDialled(), link.group());
       tellClosed(link);
     } else {
       if (link.isTold) {
@@ -302,7 +304,7 @@ class LoopbackTransport implements Transport {
     }
   }
 
-  /** A connection is no more. */
+  /** Removes a closed connection and notifies the handler that its links are closed. */
   final void ended(LoopbackConnection connection) {
     synchronized (deliveries) {
       accepted.remove(connection);
@@ -341,7 +343,8 @@ class LoopbackTransport implements Transport {
         LoopbackLink link = one.removeLink(isDialled, group);
         if (link != null) {
           link.part();
-          one.refuse(isDialled, group, new LoopbackConnection.Refusal(node() + " left", true));
+          one.refuse(
+              isDialled, group, new LoopbackConnection.Refusal(node() + " closed the group", true));
           net.pool.execute(() -> closedHere(link));
         }
       }

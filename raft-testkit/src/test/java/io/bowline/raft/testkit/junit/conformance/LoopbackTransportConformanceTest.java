@@ -5,7 +5,10 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A transport within one process passes: what is bent in {@link WrongTransports} is right here. */
+/**
+ * Checks that the loopback transport conforms without the defects that {@link WrongTransports} adds
+ * to it.
+ */
 class LoopbackTransportConformanceTest extends TransportConformance {
   private final LoopbackNet net = new LoopbackNet();
 
@@ -21,7 +24,7 @@ class LoopbackTransportConformanceTest extends TransportConformance {
 
   @Override
   protected Duration aWhile() {
-    return Duration.ofMillis(40); // a dozen looks at what is missing
+    return Duration.ofMillis(40); // About a dozen iterations of the connect loop.
   }
 
   @Override

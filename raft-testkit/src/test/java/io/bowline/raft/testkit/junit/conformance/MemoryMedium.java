@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Memory with a battery: it outlives processes and power cuts. Right as it is; who extends this
- * bends one thing.
+ * An in-memory medium that keeps its data across simulated process kills and power cuts. Subclasses
+ * override a method to introduce a defect.
  */
 class MemoryMedium implements StorageMedium {
   private final List<RaftStorage> open = new ArrayList<>();
   NonDurableMemoryStorage memory = new NonDurableMemoryStorage();
 
-  /** The one thing: how an open storage behaves. */
+  /** Lets a subclass wrap each storage that is opened. */
   RaftStorage opened(RaftStorage storage) {
     return storage;
   }
@@ -30,7 +30,7 @@ class MemoryMedium implements StorageMedium {
     };
   }
 
-  /** Locks fall with their process. */
+  /** Closes all open storages, because a process releases its locks when it exits. */
   final void release() {
     open.forEach(RaftStorage::close);
     open.clear();

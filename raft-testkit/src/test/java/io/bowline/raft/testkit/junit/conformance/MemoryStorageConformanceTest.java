@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.junit.conformance;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.testkit.NonDurableMemoryStorage;
 
-/** The storage in memory: it survives a close, and no death. */
+/** Runs the conformance tests on the in-memory storage, which survives a close but not a crash. */
 class MemoryStorageConformanceTest extends StorageConformance {
   @Override
   protected StorageMedium medium() {

@@ -18,7 +18,10 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
-/** One group of a host directory, with segments so small that each story rolls over. */
+/**
+ * Runs the conformance tests on one group of a shared log, with small segments to exercise
+ * rollover.
+ */
 class SharedLogConformanceTest extends StorageConformance {
   private static final Path DIRECTORY = Path.of("/data/host");
 
@@ -29,7 +32,7 @@ class SharedLogConformanceTest extends StorageConformance {
     return StorageMedium.onDisk(OnlyGroup::new);
   }
 
-  /** A directory that is open as long as its group is. */
+  /** Opens and closes the shared log together with its only group. */
   private final class OnlyGroup implements StorageProvider {
     private interface Opening {
       RaftStorage open(StorageProvider place) throws StorageException;

@@ -4,14 +4,14 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import org.jspecify.annotations.Nullable;
 
-/** A loopback transport that also carries the words of hosts. */
+/** A loopback transport that also supports host messages. */
 @SuppressWarnings("deprecation") // Checks that the kit accepts the former method names.
 class WordyLoopback extends LoopbackTransport {
   WordyLoopback(LoopbackNet net, @Nullable String address) {
     super(net, address);
   }
 
-  /** Whether a word for that peer goes on that connection. */
+  /** Returns whether host messages for the peer should use this connection. */
   boolean isWayTo(NodeId peer, LoopbackConnection connection) {
     return !connection.forEntries && connection.acceptor.node().equals(peer);
   }

@@ -12,7 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Storages in memory that forget, or remember, too much when their process or its power ends. */
+/**
+ * Faulty in-memory storages that lose data or restore stale data after a process kill or power cut.
+ */
 final class WrongDeaths {
   private static final String LONG_LIFE = "aLongLifeEqualsTheModel";
   private static final int SMALL = 64;
@@ -20,17 +22,17 @@ final class WrongDeaths {
   static final List<WrongStorage> ALL =
       List.of(
           WrongStorage.of(
-              "loses small entries with its process",
+              "loses small entries on a process kill",
               () -> new LosesSmallOnes(StorageFoundings.End.KILL),
               "whatWasCompletedOutlivesTheProcess",
               LONG_LIFE),
           WrongStorage.of(
-              "loses small entries with its power",
+              "loses small entries on a power cut",
               () -> new LosesSmallOnes(StorageFoundings.End.POWER_CUT),
               "whatWasCompletedOutlivesAPowerCut",
               LONG_LIFE),
           WrongStorage.of(
-              "has old entries again after a kill",
+              "restores overwritten entries after a process kill",
               OldOnesComeBack::new,
               "whatWasOverwrittenNeverComesBack"),
           WrongStorage.of(
@@ -38,15 +40,15 @@ final class WrongDeaths {
               ForgetsVotes::new,
               "aBallotNeverGoesBack"),
           WrongStorage.of(
-              "believes what it reads after a kill",
+              "does not fsync the data that it recovers",
               BelievesTheCache::new,
               "whatAStartHasFoundOutlivesAPowerCut"));
 
   private WrongDeaths() {}
 
-  /** Memory that can be made again without, or with, some of its entries. */
+  /** A medium whose contents can be replaced to simulate lost or restored entries. */
   private abstract static class Rebuilt extends MemoryMedium {
-    /** The log from now on, and the ballot; the identity's start counter does not fall. */
+    /** Replaces the storage with a new one that holds the given log, term and vote. */
     void rebuild(List<EntryBatch> log, Ballot ballot) {
       try {
         NonDurableMemoryStorage next = new NonDurableMemoryStorage();
@@ -67,7 +69,7 @@ final class WrongDeaths {
       }
     }
 
-    /** What is there now, entry for entry. */
+    /** Reads the entire log as one batch per entry. */
     List<EntryBatch> entries(RaftStorage storage) {
       List<EntryBatch> all = new ArrayList<>();
       try {

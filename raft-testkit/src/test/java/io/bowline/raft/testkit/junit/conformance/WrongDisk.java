@@ -23,7 +23,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** The storage that ships, over a disk or behind an interface that bends one thing. */
+/**
+ * Faulty storages, each made by wrapping the production storage or its disk to introduce one
+ * defect.
+ */
 final class WrongDisk {
   private static final Path DIRECTORY = Path.of("/data/kit");
 
@@ -33,36 +36,37 @@ final class WrongDisk {
               "acknowledges before it writes",
               () -> StorageMedium.onDisk(disk -> behind(disk, AcknowledgesEarly::new)),
               "aDeathAtAnyChangeOfTheDiskLosesNothingThatWasCompleted",
-              "whatAStartHasFoundOutlivesAPowerCut", // and all others that kill it in an append
+              // Any test that crashes an append detects this.
+              "whatAStartHasFoundOutlivesAPowerCut",
               "aTornWriteIsNeverHalfAnEntry",
               "afterAFailedWriteOrForceNothingIsCompletedAnyMore",
               "aDeathInRecoveryIsRecoveredFrom",
               "aRecoveryThatCannotWriteDoesNotServe",
               "aFullDiskIsToldAndIsNoFailedWrite"),
           WrongStorage.of(
-              "takes half an entry for a whole one",
+              "recovers a torn entry as if it were intact",
               WrongDisk::torn,
               "aTornWriteIsNeverHalfAnEntry",
               "aDeathInRecoveryIsRecoveredFrom"),
           WrongStorage.of(
-              "forces again what failed",
+              "retries a failed fsync",
               () -> StorageMedium.onDisk(disk -> shipped(new ForcesAgain(disk))),
               "afterAFailedWriteOrForceNothingIsCompletedAnyMore",
               "aRecoveryThatCannotWriteDoesNotServe"),
           WrongStorage.of(
-              "does not start where a start was cut",
+              "cannot open after a crash during recovery",
               () -> StorageMedium.onDisk(StartsOnce::new),
               "aDeathInRecoveryIsRecoveredFrom"),
           WrongStorage.of(
-              "starts although it cannot write",
+              "ignores fsync failures during recovery",
               () -> StorageMedium.onDisk(StartsAnyway::new),
               "aRecoveryThatCannotWriteDoesNotServe"),
           WrongStorage.of(
-              "takes a bootstrap that was cut for a storage",
+              "treats an interrupted bootstrap as an existing storage",
               () -> StorageMedium.onDisk(HalfABootstrap::new),
               "aBootstrapThatIsCutLeavesAPlaceThatOpens"),
           WrongStorage.of(
-              "tells nobody that the disk is full",
+              "does not report a full disk",
               () -> StorageMedium.onDisk(disk -> behind(disk, TellsNobody::new)),
               "aFullDiskIsToldAndIsNoFailedWrite"));
 
@@ -73,7 +77,7 @@ final class WrongDisk {
     return new SegmentedStorage(disk, DIRECTORY, options, Runnable::run);
   }
 
-  /** How a storage that was opened is bent. */
+  /** Wraps an open storage to introduce a defect. */
   private interface Bending {
     RaftStorage bend(RaftStorage storage);
   }
@@ -111,7 +115,10 @@ final class WrongDisk {
     }
   }
 
-  /** What a storage without checksums would show: the entry that was cut, with half its bytes. */
+  /**
+   * Imitates a storage without checksums, which recovers a torn entry with only part of its
+   * payload.
+   */
   private static StorageMedium torn() {
     List<EntryBatch> underWay = new ArrayList<>();
     return StorageMedium.onDisk(disk -> behind(disk, storage -> new HalfEntry(storage, underWay)));
@@ -168,7 +175,10 @@ final class WrongDisk {
     }
   }
 
-  /** The second force writes nothing, for the pages count as clean, and says that all is well. */
+  /**
+   * Retries a failed fsync. The retry succeeds without writing anything, because the failure marked
+   * the pages clean.
+   */
   private static final class ForcesAgain extends BentForces {
     ForcesAgain(Disk disk) {
       super(disk);
@@ -198,7 +208,7 @@ final class WrongDisk {
         throws StorageException {
       try {
         if (disk.exists(MARK)) {
-          throw new StorageException("an earlier start has not ended");
+          throw new StorageException("an earlier recovery did not finish");
         }
         disk.create(MARK).close();
         try {
@@ -271,7 +281,7 @@ final class WrongDisk {
       try {
         return disk.exists(DIRECTORY);
       } catch (IOException e) {
-        throw new StorageException("cannot look", e);
+        throw new StorageException("cannot check whether the directory exists", e);
       }
     }
   }

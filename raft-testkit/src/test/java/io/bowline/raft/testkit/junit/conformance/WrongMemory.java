@@ -25,64 +25,72 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** Storages in memory that break one promise of a call, in a life without deaths. */
+/** Faulty in-memory storages that each violate one method's contract, without needing a crash. */
 final class WrongMemory {
   private static final String LONG_LIFE = "aLongLifeEqualsTheModel";
 
   static final List<WrongStorage> ALL =
       List.of(
           WrongStorage.of(
-              "says that it exists before it does",
+              "reports that it exists before bootstrap",
               ExistsTooEarly::new,
               "aNewStorageIsEmptyAndThereIsNoneBeforeIt"),
           WrongStorage.of(
-              "makes a storage where a resume finds none",
+              "creates a missing storage on resume",
               ResumesNothing::new,
               "whatDoesNotExistIsNotResumed"),
           WrongStorage.of(
-              "bootstraps over what is there",
+              "bootstraps over existing data",
               BootstrapsTwice::new,
               "aSecondBootstrapIsRefusedAndHarmsNothing"),
           WrongStorage.of(
-              "opens for anybody", OpensForAnybody::new, "anotherClusterGroupOrNodeIsRefused"),
-          WrongStorage.of("knows no lock", NoLock::new, "whatIsOpenIsNotOpenedTwice"),
+              "opens for any cluster, group or node",
+              OpensForAnybody::new,
+              "anotherClusterGroupOrNodeIsRefused"),
+          WrongStorage.of("can be opened twice", NoLock::new, "whatIsOpenIsNotOpenedTwice"),
           WrongStorage.of(
-              "counts no starts",
+              "never increases its restart counter",
               CountsNoStarts::new,
               "theIncarnationStaysAndTheStartCounterGrows",
               "eachStartHasANonceThatOnlyItsDirectoryHolds"),
           WrongStorage.of(
-              "takes a vote before its group is founded",
+              "accepts a vote before bootstrap is complete",
               VotesTooEarly::new,
               "nothingIsWrittenBeforeTheFoundingIsComplete"),
           WrongStorage.of(
-              "takes another record when it is complete", TakesAnother::new, "theFoundingIsKept"),
+              "accepts a change to a completed bootstrap", TakesAnother::new, "theFoundingIsKept"),
           WrongStorage.of(
-              "forgets the starts of others", ForgetsStarts::new, "theStartsOfOthersAreRemembered"),
+              "forgets the boot IDs of peers",
+              ForgetsStarts::new,
+              "theStartsOfOthersAreRemembered"),
           WrongStorage.of(
-              "draws the same nonce at each start",
+              "uses the same nonce for every boot",
               SameNonce::new,
               "eachStartHasANonceThatOnlyItsDirectoryHolds"),
           WrongStorage.of(
-              "opens what is fenced",
+              "ignores fencing",
               OpensTheFenced::new,
               "whatIsFencedTakesNothingAndIsNotOpenedAgain"),
-          WrongStorage.of("cuts large payloads", CutsPayloads::new, "entriesAreReadByteForByte"),
+          WrongStorage.of(
+              "truncates large payloads", CutsPayloads::new, "entriesAreReadByteForByte"),
           WrongStorage.of(
               "reads twice the bytes that it was asked for",
               ReadsTooMuch::new,
               "aReadGivesOneEntryAtLeastAndNoMoreBytesThanAsked"),
           WrongStorage.of(
-              "keeps what stood behind an overwrite",
+              "keeps the old log suffix after an overwrite",
               () -> new KeepsTheOldEnd(1),
               "anOverwriteDropsWhatStoodBehindIt",
               "whatWasOverwrittenNeverComesBack",
               LONG_LIFE),
           WrongStorage.of(
-              "keeps it at the sixth overwrite only", () -> new KeepsTheOldEnd(6), LONG_LIFE),
-          WrongStorage.of("completes twice", CompletesTwice::new, "eachWriteIsCompletedOnce"),
+              "keeps the old log suffix from the sixth overwrite on",
+              () -> new KeepsTheOldEnd(6),
+              LONG_LIFE),
           WrongStorage.of(
-              "tells of no memberships", ForgetsMemberships::new, "theShapeOfTheLogIsTold"),
+              "completes a write twice", CompletesTwice::new, "eachWriteIsCompletedOnce"),
+          WrongStorage.of(
+              "reports no membership entries", ForgetsMemberships::new, "theShapeOfTheLogIsTold"),
           WrongStorage.of("keeps terms in 32 bits", ShortTerms::new, "termAndVoteAreKept"),
           WrongStorage.of(
               "changes the last entry at the fourth start",
@@ -93,7 +101,7 @@ final class WrongMemory {
 
   private WrongMemory() {}
 
-  /** A provider of the memory with one call bent. */
+  /** Base class for providers that override one method with faulty behavior. */
   private static class Bent extends ForwardingStorage.Provider {
     Bent(StorageProvider place) {
       super(place);
@@ -420,7 +428,7 @@ final class WrongMemory {
           writing = true;
           try {
             if (shared && !met.await(10, TimeUnit.SECONDS)) {
-              throw new AssertionError("no read came beside a write");
+              throw new AssertionError("no read overlapped with the write");
             }
           } catch (InterruptedException e) {
             throw new AssertionError(e);

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Transports that break a rule about messages: what arrives, in which order, and what waits. */
+/** Faulty transports that each violate a rule about message delivery, ordering or queueing. */
 final class WrongMessages {
   private WrongMessages() {}
 

@@ -4,10 +4,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * A storage that breaks one rule on purpose.
+ * A storage that deliberately violates one conformance rule.
  *
- * @param what it does wrong
- * @param seenBy the tests of the kit that must refuse it; all others must let it pass
+ * @param what a description of the defect
+ * @param seenBy the conformance tests that must fail; all others must not
  */
 record WrongStorage(String what, Supplier<StorageMedium> medium, Set<String> seenBy) {
   static WrongStorage of(String what, Supplier<StorageMedium> medium, String... seenBy) {

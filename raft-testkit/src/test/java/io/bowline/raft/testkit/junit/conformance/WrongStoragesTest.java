@@ -13,12 +13,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** For each rule of the kit a storage that breaks it is refused, by the tests of that rule only. */
+/**
+ * Checks that each storage conformance test detects a defect, and that each defect fails only the
+ * expected tests.
+ */
 @Tag("slow")
 class WrongStoragesTest {
   private static Supplier<StorageMedium> underTest = MemoryMedium::new;
 
-  /** Run by {@link KitRun} only: its name is none that a build looks for. */
+  /** Run only through {@link KitRun}. The class name keeps the build from running it directly. */
   static class Kit extends StorageConformance {
     @Override
     protected StorageMedium medium() {
@@ -45,7 +48,7 @@ class WrongStoragesTest {
     KitRun run = KitRun.of(Kit.class);
 
     assertThat(run.failed())
-        .as("what refuses a storage that %s: %s", wrong, run.failures())
+        .as("tests that fail for a storage that %s: %s", wrong, run.failures())
         .containsExactlyInAnyOrderElementsOf(wrong.seenBy());
   }
 

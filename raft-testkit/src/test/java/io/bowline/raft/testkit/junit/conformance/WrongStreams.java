@@ -8,9 +8,7 @@ import io.bowline.raft.transport.LocalNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Transports that break a rule about streams: the handshake, the peer's name, and dialling again.
- */
+/** Faulty transports that each violate a rule about handshakes, peer identity or reconnecting. */
 final class WrongStreams {
   private WrongStreams() {}
 
@@ -163,7 +161,10 @@ final class WrongStreams {
     }
   }
 
-  /** Of those who had tried to send before it served its first group. */
+  /**
+   * Ignores Hello messages on connections whose peers tried to send before this transport opened
+   * its first group.
+   */
   static final class ForgetsHellos extends LoopbackTransport {
     private final long sendsAtStart = net.sends.get();
     private volatile @Nullable List<LoopbackConnection> forgotten;

@@ -4,18 +4,18 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Transports that break one rule on purpose. */
+/** Lists the deliberately faulty transports and the conformance tests that must detect each one. */
 final class WrongTransports {
-  /** Makes one. */
+  /** Creates a transport on the given loopback network. */
   interface Maker {
     LoopbackTransport make(LoopbackNet net, @Nullable String address);
   }
 
   /**
-   * One of them.
+   * A transport that deliberately violates one conformance rule.
    *
-   * @param what it does wrong
-   * @param seenBy the tests of the kit that must refuse it; all others must let it pass
+   * @param what a description of the defect
+   * @param seenBy the conformance tests that must fail; all others must not
    */
   record Wrong(String what, Maker maker, Set<String> seenBy) {
     @Override
@@ -27,24 +27,27 @@ final class WrongTransports {
   static final List<Wrong> ALL =
       List.of(
           wrong(
-              "forgets a flag",
+              "clears a RequestVote flag",
               WrongMessages.ForgetsAFlag::new,
               "eachKindOfMessageArrivesAsItWasUnderItsSender"),
-          wrong("cuts large payloads", WrongMessages.CutsPayloads::new, "entriesArriveByteForByte"),
           wrong(
-              "drops a frame that is over the peer's batches",
+              "corrupts large payloads",
+              WrongMessages.CutsPayloads::new,
+              "entriesArriveByteForByte"),
+          wrong(
+              "drops an entry above the peer's batch limit",
               WrongMessages.DropsLargeFrames::new,
               "aFrameIsTakenWhateverThePeersBatches"),
           wrong(
-              "lets every thousandth overtake",
+              "reorders the thousandth heartbeat",
               WrongMessages.LetsOvertake::new,
               "messagesOfAConnectionArriveInOrderAndOnce"),
           wrong(
-              "loses what a second thread sends",
+              "loses messages sent from other threads",
               WrongMessages.LosesOfThreads::new,
               "threadsMaySendAtTheSameTime"),
           wrong(
-              "drops what is sent in a callback",
+              "drops messages sent from a callback",
               WrongMessages.DropsInCallbacks::new,
               "aHandlerMayAnswerFromWithinItsCall"),
           wrong(
@@ -52,48 +55,48 @@ final class WrongTransports {
               WrongMessages.RepliesByAddress::new,
               "repliesTakeTheConnectionOnWhichThePeerAsks"),
           wrong(
-              "adds peers and forgets none",
+              "never removes a peer",
               WrongMessages.ForgetsNobody::new,
               "nothingIsSentToWhomTheHostDoesNotKnow"),
           wrong(
-              "mixes the numbers of hellos",
+              "alters the handshake number",
               WrongStreams.MixesNumbers::new,
               "theHandshakeComesBeforeAnythingElse"),
           wrong(
-              "hands over what nobody let in",
+              "delivers messages before the peer is admitted",
               WrongStreams.OpensAllGates::new,
               "nothingPassesBeforeItIsAdmitted"),
           wrong(
-              "answers whoever has the name",
+              "ignores the incarnation when routing",
               WrongStreams.GoesByName::new,
               "anAnswerGoesToTheDirectoryThatAsked",
               "anotherDirectorysHelloDisplacesNothing"),
           wrong(
-              "keeps the older stream beside the newer",
+              "keeps a replaced stream open",
               WrongStreams.KeepsOlder::new,
               "aNewerStreamOfADirectoryClosesTheOlder"),
           wrong(
-              "resets nobody",
+              "ignores reset()",
               WrongStreams.ResetsNobody::new,
               "aResetEndsThatDirectorysStreamsAndTheyAreDialledAgain"),
           wrong(
-              "resets whoever has the name",
+              "ignores the incarnation in reset()",
               WrongStreams.ResetsByName::new,
               "aResetEndsThatDirectorysStreamsAndTheyAreDialledAgain"),
           wrong(
-              "forgets hellos that came long ago",
+              "drops a Hello that arrives before the group opens",
               WrongStreams.ForgetsHellos::new,
               "aHelloOfAGroupThatIsServedLaterIsHandedOver"),
           wrong(
-              "knows one address",
+              "dials only the first address",
               WrongStreams.KnowsOneAddress::new,
               "aPeerIsFoundUnderItsNextAddress"),
           wrong(
-              "knows no clusters",
+              "ignores the cluster ID",
               WrongStreams.KnowsNoClusters::new,
               "theWrongClusterIsRefusedAndBothSidesSayWhy"),
           wrong(
-              "refuses and says nothing",
+              "does not log rejections",
               WrongStreams.SaysNothing::new,
               "theWrongClusterIsRefusedAndBothSidesSayWhy",
               "whomTheHandlerRefusesPassesNothingUntilItIsWelcome",
@@ -101,53 +104,62 @@ final class WrongTransports {
               "whoAnswersInPlaceOfAnotherIsRefused",
               "aResetEndsThatDirectorysStreamsAndTheyAreDialledAgain"),
           wrong(
-              "asks nobody again who has refused",
+              "never retries a rejected handshake",
               WrongStreams.AsksOnce::new,
               "whomTheHandlerRefusesPassesNothingUntilItIsWelcome"),
           wrong(
-              "does not say what the dialer refuses",
+              "does not log rejections by the dialer",
               WrongStreams.TellsOneSide::new,
               "theDialerRefusesAsWell"),
           wrong(
-              "talks to whoever answers",
+              "does not verify the peer's node ID",
               WrongStreams.TalksToAnybody::new,
               "whoAnswersInPlaceOfAnotherIsRefused"),
-          wrong("mixes groups", WrongMessages.MixesGroups::new, "groupsAreKeptApart"),
           wrong(
-              "keeps closed groups",
+              "delivers messages to the wrong group",
+              WrongMessages.MixesGroups::new,
+              "groupsAreKeptApart"),
+          wrong(
+              "ignores closeGroup()",
               WrongStreams.KeepsGroups::new,
               "aClosedGroupPassesNothingAndARestartedOneIsConnectedAnew"),
           wrong(
-              "does not dial again who has hung up",
+              "does not reconnect after the peer closes the connection",
               (net, address) -> new WrongStreams.DialsOnce(net, address, false),
               "aPeerThatRestartsIsFoundAgain",
               "aNewerStreamOfADirectoryClosesTheOlder",
               "aResetEndsThatDirectorysStreamsAndTheyAreDialledAgain"),
           wrong(
-              "does not dial again what broke",
+              "does not reconnect after the connection breaks",
               (net, address) -> new WrongStreams.DialsOnce(net, address, true),
               "aConnectionThatBreaksIsMadeAnew"),
-          wrong("goes on after close", WrongMessages.GoesOn::new, "nothingIsToldAfterClose"),
           wrong(
-              "has one connection for all",
+              "calls the handler after close()",
+              WrongMessages.GoesOn::new,
+              "nothingIsToldAfterClose"),
+          wrong(
+              "sends heartbeats and entries on one connection",
               WrongMessages.OneForAll::new,
               "controlDoesNotWaitBehindEntries"),
           wrong(
-              "says that a word is its own",
+              "reports the receiver as the sender of a host message",
               WrongWords.UnderTheWrongName::new,
               "aWordNeedsNoHandshakeAndNamesItsSpeaker"),
-          wrong("tells a word to anybody", WrongWords.TellsAnybody::new, "aWordForNoPeerIsDropped"),
-          wrong("carries short words only", WrongWords.ShortOnly::new, "theLongestWordPasses"),
           wrong(
-              "puts words behind entries",
+              "sends host messages to the wrong peer",
+              WrongWords.TellsAnybody::new,
+              "aWordForNoPeerIsDropped"),
+          wrong("drops large host messages", WrongWords.ShortOnly::new, "theLongestWordPasses"),
+          wrong(
+              "queues host messages with entries",
               WrongWords.BehindEntries::new,
               "aWordDoesNotWaitBehindEntries"),
           wrong(
-              "lets all wait",
+              "has an unbounded send queue",
               WrongMessages.LetsAllWait::new,
               "aSlowPeerBoundsTheQueueAndEachDropIsTold"),
           wrong(
-              "drops and does not say so",
+              "reports success for dropped messages",
               WrongMessages.DropsInSilence::new,
               "aSlowPeerBoundsTheQueueAndEachDropIsTold"));
 

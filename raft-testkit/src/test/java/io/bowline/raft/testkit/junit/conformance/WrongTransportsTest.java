@@ -22,17 +22,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * For each rule of the kit a transport that breaks it is refused, by the tests of that rule only.
+ * Checks that each transport conformance test detects a defect, and that each defect fails only the
+ * expected tests.
  */
 @Tag("slow")
 class WrongTransportsTest {
-  private static final int AT_ONCE = 4; // they wait more than they work
+  private static final int AT_ONCE = 4; // The runs mostly wait, so they need little CPU.
 
   private static final ThreadLocal<Maker> UNDER_TEST =
       ThreadLocal.withInitial(() -> LoopbackTransport::new);
   private static final Map<Wrong, KitRun> RUNS = new ConcurrentHashMap<>();
 
-  /** Run by {@link KitRun} only: its name is none that a build looks for. */
+  /** Run only through {@link KitRun}. The class name keeps the build from running it directly. */
   static class Kit extends TransportConformance {
     private final LoopbackNet net = new LoopbackNet();
 
@@ -85,9 +86,9 @@ class WrongTransportsTest {
   void aWrongTransportIsRefusedByTheTestsOfItsRule(Wrong wrong) {
     KitRun run = RUNS.get(wrong);
 
-    assertThat(run).as("its run").isNotNull();
+    assertThat(run).as("result of the conformance run").isNotNull();
     assertThat(run.failed())
-        .as("what refuses a transport that %s: %s", wrong, run.failures())
+        .as("tests that fail for a transport that %s: %s", wrong, run.failures())
         .containsExactlyInAnyOrderElementsOf(wrong.seenBy());
   }
 

@@ -4,7 +4,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import org.jspecify.annotations.Nullable;
 
-/** Transports that carry the words of hosts wrongly. */
+/** Faulty transports that each violate a rule about host messages. */
 @SuppressWarnings("deprecation") // Checks that the kit accepts the former method names.
 final class WrongWords {
   private WrongWords() {}
